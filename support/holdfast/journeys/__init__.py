@@ -11,6 +11,11 @@ A step such as "again and again a customer places an order" passes through these
     records.py      finds the records that those writes created
     removal.py      removes them during clean-up
 
+Terms used throughout: {id} is a unique name that holdfast generates for each record, and sends with the request.
+A record's key is the identifier that the website assigns, such as an order number. A kept value is one that an action
+extracts from a response with `keep`. The read-back action (`confirmed_by`) checks that a record exists, and the undo
+action (`undone_by`) deletes it.
+
 `drafting/` writes actions from an OpenAPI document or a recording, for `holdfast init`. `rehearsal.py` and
 `amount.py` check steps and estimate their writes without a cluster.
 

@@ -1,10 +1,10 @@
-"""How many records the journeys of a profile write in one scenario, for `holdfast profile check`."""
+"""Estimates how many records a profile's journeys write in one scenario, for `holdfast profile check`."""
 
 from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from holdfast.base.errors import Unknown
@@ -15,81 +15,102 @@ from holdfast.journeys.customer import Shared
 from holdfast.journeys.script import Names, Script
 from holdfast.observer.plan import LONGEST_S
 from holdfast.profiles import Profile
+from holdfast.profiles.actions import Action
 
-_STEP = re.compile(rf"(again and again )?(?:{step_text.WHO}) (.+)")
-_USUAL = 700  # attempts: 200 before the fault, 300 during one of half a minute, 200 after it
-_JOBS_S = 60  # for which jobs usually come
+_JOURNEY_STEP = re.compile(rf"(again and again )?(?:{step_text.WHO}) (.+)")
+_TYPICAL_ATTEMPTS = 700  # 200 before the fault, 300 during a fault of 30 s, and 200 after it
+_TYPICAL_JOB_TRAFFIC_S = 60  # how long a scenario usually submits background jobs
 
-Forecast = tuple[str, str, Script, int]  # website, the repeated sentence, its script, records of the other steps
+# The website, the text of the repeated actions, their script, and the number of records that other steps write.
+Forecast = tuple[str, str, Script, int]
 
 
 def lines(profile: Profile) -> list[str]:
-    """For the profile's journeys and those of the workspace's features; nothing when none writes."""
-    most, found = profile.most_journeys, dict[tuple[str, str], tuple[int, int, str]]()
-    for site, sentence, made, once in (*_shipped(profile), *_own(profile)):
-        if each := records_of(made):
-            told = each * most + once, each * min(most, _USUAL) + once, _staying(made)
-            found[site, sentence] = max(told, found.get((site, sentence), told))
-    for site, web in profile.web.items():
-        if (work := web.background) and work.job:
-            made = Script(web.actions, Names(Shared().name)).add(script.said_in(web.actions, work.job))
-            top, usual = (records_of(made) * min(most, int(one / work.every_s)) for one in (LONGEST_S, _JOBS_S))
-            found.setdefault((site, work.job), (top, usual, _staying(made)))
-    if not found:
+    """Return report lines that estimate how many records each journey writes, or [] if no journey writes.
+
+    This covers the journeys and background jobs in the profile, and the journeys in the workspace's feature files.
+    """
+    max_attempts = profile.most_journeys
+    estimates: dict[tuple[str, str], tuple[int, int, str]] = {}
+    for site_name, text, journey, other_records in (
+        *_forecasts_from_profile(profile),
+        *_forecasts_from_features(profile),
+    ):
+        if per_attempt := records_of(journey):
+            maximum = per_attempt * max_attempts + other_records
+            typical = per_attempt * min(max_attempts, _TYPICAL_ATTEMPTS) + other_records
+            estimate = maximum, typical, _cleanup_warning(journey)
+            estimates[site_name, text] = max(estimate, estimates.get((site_name, text), estimate))
+    for site_name, site in profile.web.items():
+        background = site.background
+        if background and background.job:
+            job = Script(site.actions, Names(Shared().name)).add(script.said_in(site.actions, background.job))
+            maximum = records_of(job) * min(max_attempts, int(LONGEST_S / background.every_s))
+            typical = records_of(job) * min(max_attempts, int(_TYPICAL_JOB_TRAFFIC_S / background.every_s))
+            estimates.setdefault((site_name, background.job), (maximum, typical, _cleanup_warning(job)))
+    if not estimates:
         return []
-    return [
-        "Records that one scenario writes (`most_journeys` limits them; twice as many if it cuts a node's power):",
-        *(
-            f'  {site}, "{sentence}": at most {top}, usually about {usual}{staying}'
-            for (site, sentence), (top, usual, staying) in found.items()
-        ),
+    report = [
+        "Records that one scenario writes (`most_journeys` limits them; twice as many if it cuts a node's power):"
     ]
+    for (site_name, text), (maximum, typical, warning) in estimates.items():
+        report.append(f'  {site_name}, "{text}": at most {maximum}, usually about {typical}{warning}')
+    return report
 
 
-def records_of(made: Script) -> int:
-    """How many one pass may create: its writes, or its requests that change something, whichever is more."""
-    return max(len(made.writes), sum(1 for step in made.steps if fresh.changes(step) and step["method"] != "DELETE"))
+def records_of(journey: Script) -> int:
+    """Return the maximum number of records that one run of the script may create.
+
+    That is the number of its declared writes, or of its modifying requests other than DELETE, whichever is larger.
+    """
+    modifying_steps = [step for step in journey.steps if fresh.changes(step) and step["method"] != "DELETE"]
+    return max(len(journey.writes), len(modifying_steps))
 
 
-def _staying(made: Script) -> str:
-    removed = all(one.undo for one in made.writes) and bool(made.writes)
-    return "" if removed else "; nothing removes them"
+def _cleanup_warning(journey: Script) -> str:
+    """Return a suffix for the report line that warns of records left behind, or "" if every write is undone."""
+    if journey.writes and all(write.undo for write in journey.writes):
+        return ""
+    return "; nothing removes them"
 
 
-def _shipped(profile: Profile) -> Iterator[Forecast]:
-    for name, site in profile.web.items():
+def _build_script(actions: Mapping[str, Action], action_texts: Iterable[str]) -> Script:
+    """Return a script that performs each of the named actions once."""
+    calls = [script.said_in(actions, text) for text in action_texts]
+    return step_text.filled(Script(actions, Names(Shared().name)), calls, [()], "")
+
+
+def _forecasts_from_profile(profile: Profile) -> Iterator[Forecast]:
+    """Yield the default journey of each website, with the number of records that its setup actions write."""
+    for site_name, site in profile.web.items():
         if site.usual:
             actions, journey = site.usual
-            first, again = (
-                step_text.filled(
-                    Script(actions, Names(Shared().name)), [script.said_in(actions, one) for one in some], [()], ""
-                )
-                for some in (journey.first, journey.again)
-            )
-            yield name, " and ".join(journey.again), again, records_of(first)
+            setup = _build_script(actions, journey.first)
+            repeated = _build_script(actions, journey.again)
+            yield site_name, " and ".join(journey.again), repeated, records_of(setup)
 
 
-def _own(profile: Profile) -> Iterator[Forecast]:
+def _forecasts_from_features(profile: Profile) -> Iterator[Forecast]:
+    """Yield each repeated journey in the user's features, with the number of records that one-time steps add to it."""
     if not step_text.names([profile]):
         return
-    own_features = [feature for file, feature in features_that_may_run() if is_own(file)]
-    for scenario in (scenario for feature in own_features for scenario in feature.walk_scenarios()):
-        done = list(_journeys(profile, scenario.all_steps))
-        once = sum(records_of(made) for again, _, _, made in done if not again)
-        yield from ((site, text, made, once) for again, site, text, made in done if again)
+    user_features = [feature for file, feature in features_that_may_run() if is_own(file)]
+    for feature in user_features:
+        for scenario in feature.walk_scenarios():
+            journeys = list(_parse_journey_steps(profile, scenario.all_steps))
+            other_records = sum(records_of(journey) for is_repeated, _, _, journey in journeys if not is_repeated)
+            for is_repeated, site_name, text, journey in journeys:
+                if is_repeated:
+                    yield site_name, text, journey, other_records
 
 
-def _journeys(profile: Profile, steps: Iterable[Any]) -> Iterator[tuple[bool, str, str, Script]]:
-    """Of each step that is made of actions: whether it is repeated, the website, the sentence and its script."""
+def _parse_journey_steps(profile: Profile, steps: Iterable[Any]) -> Iterator[tuple[bool, str, str, Script]]:
+    """Yield (is repeated, website, text of the actions, script) for each Gherkin step that names profile actions."""
     for step in steps:
-        if found := _STEP.fullmatch(step.name):
-            with contextlib.suppress(Unknown):  # another kind of step, or one that a run refuses
-                site, said = step_text.understood(profile, found[2])
-                actions = profile.web[site].actions
-                rows = step_text.rows_of(step.table, actions, said)
-                yield (
-                    bool(found[1]),
-                    site,
-                    found[2],
-                    step_text.filled(Script(actions, Names(Shared().name)), said, rows, ""),
-                )
+        if match := _JOURNEY_STEP.fullmatch(step.name):
+            with contextlib.suppress(Unknown):  # another kind of step, or an invalid one, which a run would reject
+                site_name, calls = step_text.understood(profile, match[2])
+                actions = profile.web[site_name].actions
+                rows = step_text.rows_of(step.table, actions, calls)
+                journey = step_text.filled(Script(actions, Names(Shared().name)), calls, rows, "")
+                yield bool(match[1]), site_name, match[2], journey

@@ -1,35 +1,50 @@
-"""Tells a second copy of a record from a record that has grown, and repeats its {id} in a new field."""
+"""Distinguishes a duplicated record from a single record that has gained a field which repeats its {id}."""
 
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 
 from holdfast.journeys.script import Step
 from holdfast.profiles.actions import placeholders
 
-Places = Mapping[str, int]  # see observer/agent/journeys/occurrences.py
+# How often an {id} occurs at each position in a response. See observer/agent/journeys/occurrences.py.
+Places = Mapping[str, int]
 
 
-def counts_records(read: Sequence[Step], kept: Collection[str]) -> bool:
-    """Whether the reading action expects a `count` of 1 that a second copy would break.
+def counts_records(read_steps: Sequence[Step], kept_names: Collection[str]) -> bool:
+    """Return whether the read-back action expects exactly one match, so that it would fail on a duplicate record.
 
-    Not so for a path into one record, or a filter by a value that the website has given: a copy has another.
+    A JSON path into a single record cannot detect a duplicate. Nor can a filter by a server-assigned value (one of
+    `kept_names`), because the duplicate would have a different value.
     """
     return any(
-        isinstance(wanted, dict)
-        and str(wanted.get("count")) == "1"
+        isinstance(expected, dict)
+        and str(expected.get("count")) == "1"
         and not re.search(r"\[-?\d+\]|\?.*\]\.\w+$", path)
-        and not any(name in kept for name in placeholders(path))
-        for path, wanted in read[-1]["expect"]["json"].items()
+        and not any(name in kept_names for name in placeholders(path))
+        for path, expected in read_steps[-1]["expect"]["json"].items()
     )
 
 
-def is_doubled(seen: Places, once: Places, never: Places, trial: Places) -> bool:
-    """`once` and `never`: of one record and of none, before the traffic. `trial`: of that same record, now."""
-    own = {place: times - never.get(place, 0) for place, times in once.items() if times > never.get(place, 0)}
-    more = {place: times - never.get(place, 0) for place, times in seen.items() if times > never.get(place, 0)}
-    if not (same := own.keys() & more.keys()):  # it is shown elsewhere by now
-        return max(more.values(), default=0) > max(own.values(), default=1)
-    risen = {place for place in same if more[place] > own[place]}
-    return risen == same or any(seen[place] > trial.get(place, 0) for place in risen)
+def is_doubled(observed: Places, when_stored: Places, when_absent: Places, reference_now: Places) -> bool:
+    """Return whether the `observed` occurrences of a record's {id} in a response mean that it is stored twice.
+
+    `when_stored` and `when_absent` are baselines from before the traffic started: for a reference record that was
+    written once, and for an {id} that was never written. `reference_now` is a fresh reading of the reference record.
+    """
+    expected = _subtract_counts(when_stored, when_absent)
+    actual = _subtract_counts(observed, when_absent)
+    common_positions = expected.keys() & actual.keys()
+    if not common_positions:  # the record has moved to another part of the response
+        return max(actual.values(), default=0) > max(expected.values(), default=1)
+    increased = {position for position in common_positions if actual[position] > expected[position]}
+    if increased == common_positions:
+        return True
+    return any(observed[position] > reference_now.get(position, 0) for position in increased)
+
+
+def _subtract_counts(counts: Places, baseline: Places) -> Places:
+    """Return by how much each count exceeds the baseline, omitting those that do not."""
+    return Counter(counts) - Counter(baseline)

@@ -1,4 +1,4 @@
-"""One customer of a website: a session that the observer's agent continues with each action."""
+"""A simulated customer of a website, whose session the observer continues with each action."""
 
 from __future__ import annotations
 
@@ -33,39 +33,41 @@ from holdfast.verdicts.attempts import Attempt
 
 Session = Mapping[str, Any]
 
-# The labels in the explanation of a wrong answer.
+# The labels in the explanation of an unexpected response.
 ACTION = "Action"
 EXPECTED = "Expected"
 
-ONCE = "000000"  # in the place of an attempt's number; the three digits after it differ
-_PATIENCE_S = 65.0  # for a rate limit, which is often counted by the minute
-_BATCH = 200  # records in the first query, and in any that changes something
-_LARGEST_BATCH = 1024 * 1024  # characters of the sessions of a later one: each query fetches a whole list anew
-_BEGUN_S = 5.0  # of a query, after which it begins no further record: Ctrl-C is heard between two
-_HUNG = 4  # records in a row, after which the website counts as hanging
-_HASTY_S = 2.0  # for a request after Ctrl-C
+ONCE = "000000"  # the attempt number in the {id} of a one-time action; a counter after it keeps the {id} unique
+_RATE_LIMIT_WAIT_S = 65.0  # rate limits are often counted per minute
+_BATCH_SIZE = 200  # records in the first query to the observer, and in every query that modifies data
+_MAX_BATCH_CHARS = 1024 * 1024  # later read batches grow to this size, because each one fetches a whole list again
+_BATCH_CUTOFF_S = (
+    5.0  # a batch starts no further record after this time, because Ctrl-C is handled only between batches
+)
+_MAX_CONSECUTIVE_TIMEOUTS = 4  # after this many records without a response, the website counts as unresponsive
+_INTERRUPTED_TIMEOUT_S = 2.0  # the request timeout after Ctrl-C
 _GATEWAY_TIMEOUT = 504
-_SHORTEST_TOKEN = 12  # characters; shorter cookies are settings
+_MIN_TOKEN_LENGTH = 12  # shorter cookies are settings, not secrets
 
 
 @dataclass(slots=True)
 class Shared:
-    """What the customers of a scenario have in common."""
+    """The state that all customers of a scenario share."""
 
-    prefix: str = field(default_factory=lambda: f"hf{secrets.token_hex(4)}")  # small letters and digits fit any field
+    prefix: str = field(default_factory=lambda: f"hf{secrets.token_hex(4)}")  # lowercase and digits fit any field
     numbers: Iterator[int] = field(default_factory=itertools.count)
-    values: dict[str, Any] = field(default_factory=dict)  # the latest of each, but for tokens
+    values: dict[str, Any] = field(default_factory=dict)  # the latest value of each placeholder, except for tokens
     secrets: dict[str, str] = field(default_factory=dict, repr=False)
-    changes: list[tuple[Step, Session]] = field(default_factory=list, repr=False)  # steps that were no GET, in order
+    changes: list[tuple[Step, Session]] = field(default_factory=list, repr=False)  # modifying requests, in order
 
     def name(self, attempt: str = ONCE) -> str:
-        """A new {id}. All are equally long, so that none contains another."""
+        """Generate a unique {id} for a record. All have the same length, so that none contains another."""
         return f"{self.prefix}{attempt}{next(self.numbers):03d}"
 
 
 @dataclass(slots=True)
 class Customer:
-    """`system` has the website of these actions as its first one."""
+    """A simulated user of the first website in `system`, with the cookies, headers and values of their session."""
 
     system: Installation
     actions: Mapping[str, Action]
@@ -76,76 +78,93 @@ class Customer:
     headers: dict[str, str] = field(default_factory=dict)
     sign_in: Sequence[Step] = ()
     names: Names | None = None
-    claim: tuple[Claim, str] = (Claim.NONE, "")  # see Script
-    grant: Grant = field(default_factory=dict, repr=False)
-    traffic: Traffic | None = None  # that shares its session
+    claim: tuple[Claim, str] = (Claim.NONE, "")  # see `Script.claim`
+    grant: Grant = field(default_factory=dict, repr=False)  # the credentials from the latest sign-in
+    traffic: Traffic | None = None  # the running traffic that shares this session
 
     @property
     def known(self) -> dict[str, Any]:
-        """Its own values, and else those of the other customers."""
+        """The placeholder values available to this customer. The customer's values override those of other
+        customers.
+        """
         return {**self.shared.values, **self.values, "prefix": self.shared.prefix, "customer": self.name}
 
     def script(self, *, repeated: bool = False) -> Script:
-        """An empty one that goes on with its {id}; `repeated`: each attempt creates things of its own."""
-        latest = str(self.known.get("id", ""))
+        """Return an empty script that continues from this customer's sign-in and latest {id}.
+
+        With `repeated`, the script is for traffic, and each attempt generates different ids for its records.
+        """
+        latest_id = str(self.known.get("id", ""))
         if repeated:
             return Script(
-                self.actions, Names(lambda: self.shared.name(SEQ), latest), claim=self.claim, earlier=self.sign_in
+                self.actions, Names(lambda: self.shared.name(SEQ), latest_id), claim=self.claim, earlier=self.sign_in
             )
         if self.names is None or self.names.borrowed:
-            self.names = Names(self.shared.name, latest)
+            self.names = Names(self.shared.name, latest_id)
         return Script(self.actions, self.names, claim=self.claim, earlier=self.sign_in)
 
     def follow(self, traffic: Traffic) -> None:
-        """Its later steps go by the sign-ins of this traffic, and the report tells of those that a refusal caused."""
+        """Share this customer's session with running traffic, so that later steps use any sign-in that it renews.
 
-        def tell() -> None:
+        Also register clean-ups that wait for the website, and report how often it rejected the session.
+        """
+
+        def report_sign_outs() -> None:
             if times := len(self.signed_out()):
                 how_often = "once" if times == 1 else f"{times} times"
                 attach_caveat(
-                    f"Customers of {target_of(self.system)} were refused as signed out, so holdfast signed in again "
-                    f'{how_often}. To forbid that, add "Then no customer was signed out".'
+                    f"Customers of {target_of(self.system)} lost their session, so holdfast signed in again "
+                    f'{how_often}. To treat that as a failure, add "Then no customer was signed out".'
                 )
 
         self.traffic = traffic
-        self.system.clean_up("tell whether customers were signed out", tell)
+        self.system.clean_up("report whether customers were signed out", report_sign_outs)
         # Clean-ups run in reverse order, so this comes after the end of the traffic and before the removal.
         self.system.clean_up("wait until the website is ready", lambda: await_website(self.system))
 
     def signed_out(self) -> list[Attempt]:
-        """The sign-ins of its traffic that followed a refusal, as far as the journal has been read."""
-        return [one for one in self._sign_ins() if one.facts["signed_in"] == "refused"]
+        """Return the attempts, among those fetched so far, that signed in again because the website rejected the
+        session.
+        """
+        return [attempt for attempt in self._sign_in_attempts() if attempt.facts["signed_in"] == "refused"]
 
-    def _sign_ins(self) -> list[Attempt]:
+    def _sign_in_attempts(self) -> list[Attempt]:
         attempts = self.traffic.run.journal.attempts() if self.traffic else ()
-        return [one for one in attempts if "signed_in" in one.facts]
+        return [attempt for attempt in attempts if "signed_in" in attempt.facts]
 
-    def _catch_up(self) -> None:
+    def _sync_sign_in_from_traffic(self) -> None:
+        """Update this session with the newest credentials that the running traffic has got by signing in again."""
         if not (self.traffic and self.sign_in):
             return
-        if not (run := self.traffic.run).journal.ended:
-            with contextlib.suppress(ObserverError):  # its node may be cut off
+        run = self.traffic.run
+        if not run.journal.ended:
+            with contextlib.suppress(ObserverError):  # the observer's node may be partitioned
                 run.read()
-        grants = (run.private.of(one).get("grant") for one in self._sign_ins() if run.private)
-        self._take(max(filter(None, grants), key=lambda one: one["at"], default={}))
+        grants = (run.private.of(attempt).get("grant") for attempt in self._sign_in_attempts() if run.private)
+        self._adopt_newer_credentials(max(filter(None, grants), key=lambda grant: grant["at"], default={}))
 
-    def _take(self, new: Grant) -> None:
-        if new and holds(self.grant, self.cookies, self.headers) and new["at"] > self.grant["at"]:
+    def _adopt_newer_credentials(self, grant: Grant) -> None:
+        """Switch to the credentials of a newer sign-in, if this session still uses those of its last sign-in."""
+        if grant and holds(self.grant, self.cookies, self.headers) and grant["at"] > self.grant["at"]:
             self.values, self.cookies, self.headers = copy.deepcopy((self.values, self.cookies, self.headers))
-            adopt(new, self.values, self.cookies, self.headers)
-            self.grant = new
-            _register(new["values"].values(), new["cookies"], new["headers"])
+            adopt(grant, self.values, self.cookies, self.headers)
+            self.grant = grant
+            _register_secrets(grant["values"].values(), grant["cookies"], grant["headers"])
 
     def told(self, steps: Sequence[Step]) -> dict[str, Any]:
-        """What the agent needs for these steps. Raises Unknown for a secret that is not there."""
-        self._catch_up()
-        known = self.shared.secrets
-        known |= script.secrets_of(
-            [steps, self.sign_in], lambda place: known.get(f"secret:{place}") or self.system.secret(place)
+        """Return the payload that the observer needs to send these requests: the website, secrets, session and steps.
+
+        Raises Unknown if a secret is missing.
+        """
+        self._sync_sign_in_from_traffic()
+        cached_secrets = self.shared.secrets
+        cached_secrets |= script.secrets_of(
+            [steps, self.sign_in],
+            lambda reference: cached_secrets.get(f"secret:{reference}") or self.system.secret(reference),
         )
         return {
             "site": site_for(self.system, self.actions, [*steps, *self.sign_in]),
-            "secrets": dict(known),
+            "secrets": dict(cached_secrets),
             "session": {"values": self.known, "cookies": self.cookies, "headers": self.headers, "grant": self.grant},
             "private": credentials(self.actions),
             "sign_in": list(self.sign_in),
@@ -159,109 +178,160 @@ class Customer:
         Raises Unknown if a request has failed for a reason that says nothing about the website.
         """
         query = {"kind": "actions", "seq": attempt, **self.told(steps)}
-        response = self.system.observer.ask(query, script.seconds(steps) + _PATIENCE_S)
-        result = _read(response, steps)
-        _register([result.values.get(name) for name in query["private"]], {}, {})
+        response = self.system.observer.ask(query, script.seconds(steps) + _RATE_LIMIT_WAIT_S)
+        result = _parse_result(response, steps)
+        _register_secrets([result.values.get(name) for name in query["private"]], {}, {})
         if not any(step.get("grants") for step in steps):
-            self._take(result.grant)
+            self._adopt_newer_credentials(result.grant)
         self._raise_if_inconclusive(result, steps)
         return result
 
     def _raise_if_inconclusive(self, result: ActionResult, steps: Sequence[Step]) -> None:
+        """Raise Unknown if a request failed because of a missing value, an unreadable response, DNS or a
+        rate limit.
+        """
         if result.no_value:
             raise Unknown(lacking(steps[result.step]["sentence"], result.no_value, self.actions))
         if result.failure == NetworkFailure.UNREADABLE:
-            raise Unknown(explain_wrong_answer("An answer could not be read, so nothing is known.", result, steps))
+            raise Unknown(explain_wrong_answer("holdfast could not read the website's response.", result, steps))
         if result.failure == NetworkFailure.UNRESOLVED:
-            headline = "The cluster's DNS does not know a host, so nothing is known."
-            remedy = "Correct the host in the profile. A `url` whose name has no dot is a Service of its namespace."
+            headline = "The cluster's DNS cannot resolve the host name of a request."
+            remedy = (
+                "Correct the host in the profile. "
+                "In a `url`, a host without a dot means a Service in the website's namespace."
+            )
             raise Unknown(replace(explain_wrong_answer(headline, result, steps), remedies=[remedy]))
         if result.step >= 0 and result.status == TOO_MANY:
             failed_step = steps[result.step]
             if TOO_MANY not in failed_step["expect"]["status"]:
                 raise Unknown(
-                    f"the website answers {request_of(failed_step)} with 429 for longer than a minute: "
+                    f"the website responded to {request_of(failed_step)} with 429 for longer than a minute: "
                     "raise its rate limit, or exempt the observer's pods from it"
                 )
 
-    def go_on(self, done: ActionResult, performed: Script) -> None:
-        """Takes over the session with which a script has ended."""
-        tokens = {name for step in performed.steps if step["signs_in"] for name in step["keep"]}
+    def go_on(self, result: ActionResult, performed: Script) -> None:
+        """Update this customer's values, cookies, headers and sign-in from the result of a script."""
+        token_names = _names_kept_at_sign_in(performed.steps)
         borrowed = ("id", "uuid") if performed.names and performed.names.borrowed else ()
-        values = {name: value for name, value in done.values.items() if name not in borrowed}
+        values = {name: value for name, value in result.values.items() if name not in borrowed}
         self.values |= values
-        self.shared.values |= {name: value for name, value in values.items() if name not in tokens}
-        self.cookies, self.headers = done.cookies, done.headers
-        if done.step < 0 and performed.claim[0] == Claim.NONE:  # it has signed out, or never in
-            self.sign_in, self.claim, self.grant, self.traffic = (), performed.claim, {}, None
-        elif done.step < 0 and performed.sign_in:
-            self.traffic = self.traffic if performed.sign_in == self.sign_in else None  # that of another account
-            self.sign_in, self.claim, self.grant = performed.sign_in, performed.claim, done.grant
+        self.shared.values |= {name: value for name, value in values.items() if name not in token_names}
+        self.cookies, self.headers = result.cookies, result.headers
+        if result.step >= 0:
+            return
+        if performed.claim[0] == Claim.NONE:  # the customer has signed out, or never signed in
+            self.sign_in = ()
+            self.claim = performed.claim
+            self.grant = {}
+            self.traffic = None
+        elif performed.sign_in:
+            if performed.sign_in != self.sign_in:
+                self.traffic = None  # the traffic uses the previous account
+            self.sign_in = performed.sign_in
+            self.claim = performed.claim
+            self.grant = result.grant
 
     def for_each(
-        self, told: Mapping[str, Any], sessions: Sequence[Session], at_once: int, *, look: bool
+        self, payload: Mapping[str, Any], sessions: Sequence[Session], concurrency: int, *, look: bool
     ) -> list[ActionResult]:
-        """Performs the same steps for each of many records. When the website hangs, the rest are not tried.
+        """Have the observer run the payload's steps once in each session, in batches. Return a result per session.
 
-        After Ctrl-C a request has only a short time, and the first one that hangs ends it.
+        `look` means that the steps only read. If the website stops responding, the remaining sessions are skipped and
+        get the last failure as their result. After Ctrl-C, timeouts are short, and the first timeout skips the rest.
         """
         if self.traffic and self.traffic.run.journal.safe_concurrency:
-            at_once = min(at_once, self.traffic.run.journal.safe_concurrency)
-        each_s, found, hung = (
-            script.seconds(told["steps"]) + _PATIENCE_S,
-            dict[int, ActionResult](),
-            list[ActionResult](),
-        )
-        size, most = _BATCH, max(_BATCH, _LARGEST_BATCH // len(repr(sessions[-1:])) if look else 0)
-        while left := [place for place in range(len(sessions)) if place not in found][:size]:
-            hasty = interrupts.is_stopping()
-            how = {"sessions": [sessions[place] for place in left], "at_once": at_once, "look": look, "each_s": each_s}
-            how |= {"steps": [_hasty(step) for step in told["steps"]]} if hasty else {}
-            progress = f"{'reading' if look else 'removing'} test records: {len(found)} of {len(sessions)} done"
+            concurrency = min(concurrency, self.traffic.run.journal.safe_concurrency)
+        timeout_s = script.seconds(payload["steps"]) + _RATE_LIMIT_WAIT_S
+        batch_size = max_batch_size = _BATCH_SIZE
+        if look:
+            max_batch_size = max(_BATCH_SIZE, _MAX_BATCH_CHARS // len(repr(sessions[-1:])))
+        verb = "reading" if look else "removing"
+        results: dict[int, ActionResult] = {}
+        timeouts: list[ActionResult] = []
+        while pending := [index for index in range(len(sessions)) if index not in results]:
+            batch = pending[:batch_size]
+            interrupted = interrupts.is_stopping()
+            query = {
+                "kind": "actions_for_each",
+                **payload,
+                "sessions": [sessions[index] for index in batch],
+                "at_once": concurrency,
+                "look": look,
+                "each_s": timeout_s,
+            }
+            if interrupted:
+                query["steps"] = [_with_short_timeouts(step) for step in payload["steps"]]
+            progress = f"{verb} test records: {len(results)} of {len(sessions)} done"
             with activity(progress if len(sessions) > 1 else ""):
-                answers = self.system.observer.ask({"kind": "actions_for_each", **told, **how}, each_s + _BEGUN_S)
-            ends = {place: _read(one, ()) for place, one in zip(left, answers["done"], strict=True) if one}
-            found |= ends
-            size = max(_BATCH, min(most, 2 * len(ends)))
-            unanswered = [*filter(hangs, ends.values())]
-            hung = [*hung, *unanswered] if hasty or len(unanswered) == len(ends) else []
-            if answers["silent"] or len(hung) >= (1 if hasty else _HUNG):
-                last = _read(answers["silent"], ()) if answers["silent"] else hung[-1]
-                found = dict.fromkeys(range(len(sessions)), last) | found
-        return [found[place] for place in range(len(sessions))]
+                response = self.system.observer.ask(query, timeout_s + _BATCH_CUTOFF_S)
+            finished = {
+                index: _parse_result(raw, ()) for index, raw in zip(batch, response["done"], strict=True) if raw
+            }
+            results |= finished
+            batch_size = max(_BATCH_SIZE, min(max_batch_size, 2 * len(finished)))
+
+            new_timeouts = [result for result in finished.values() if hangs(result)]
+            if interrupted or len(new_timeouts) == len(finished):
+                timeouts.extend(new_timeouts)
+            else:
+                timeouts = []
+            max_timeouts = 1 if interrupted else _MAX_CONSECUTIVE_TIMEOUTS
+            if response["silent"] or len(timeouts) >= max_timeouts:
+                last_failure = _parse_result(response["silent"], ()) if response["silent"] else timeouts[-1]
+                results = dict.fromkeys(range(len(sessions)), last_failure) | results
+        return [results[index] for index in range(len(sessions))]
 
 
-def hangs(done: ActionResult) -> bool:
-    """Whether a request has got no answer, or a proxy's that it has got none."""
-    return bool(done.came) and done.status in (0, _GATEWAY_TIMEOUT)
+def hangs(result: ActionResult) -> bool:
+    """Return whether a request failed with no response, or with a proxy's 504 Gateway Timeout."""
+    return bool(result.came) and result.status in (0, _GATEWAY_TIMEOUT)
 
 
-def _hasty(step: Step) -> Step:
-    return {**step, "timeout_s": min(step["timeout_s"], _HASTY_S), "wait_s": min(step["wait_s"], _HASTY_S)}
+def _with_short_timeouts(step: Step) -> Step:
+    """Return a copy of the request with the short timeouts that apply after Ctrl-C."""
+    return {
+        **step,
+        "timeout_s": min(step["timeout_s"], _INTERRUPTED_TIMEOUT_S),
+        "wait_s": min(step["wait_s"], _INTERRUPTED_TIMEOUT_S),
+    }
 
 
-def _read(told: Mapping[str, Any], steps: Sequence[Step]) -> ActionResult:
-    """With whatever credentials it has brought made known to the redactor."""
-    done = ActionResult(**{name: told[name] for name in ActionResult.__slots__})
-    tokens = [done.values.get(name) for step in steps if step["signs_in"] for name in step["keep"]]
+def _names_kept_at_sign_in(steps: Sequence[Step]) -> list[str]:
+    """Return the names of the values, such as tokens, that the sign-in requests extract from their responses."""
+    names: list[str] = []
+    for step in steps:
+        if step["signs_in"]:
+            names.extend(step["keep"])
+    return names
+
+
+def _parse_result(response: Mapping[str, Any], steps: Sequence[Step]) -> ActionResult:
+    """Convert the observer's response to a result with secrets masked, including new credentials from `steps`."""
+    result = ActionResult(**{name: response[name] for name in ActionResult.__slots__})
     if steps:
-        _register(tokens, done.cookies, done.headers)
-    done.expected, done.came = redact(done.expected), redact(done.came)
-    return done
+        tokens = [result.values.get(name) for name in _names_kept_at_sign_in(steps)]
+        _register_secrets(tokens, result.cookies, result.headers)
+    result.expected, result.came = redact(result.expected), redact(result.came)
+    return result
 
 
-def _register(tokens: Iterable[Any], cookies: Mapping[str, Mapping[str, str]], headers: Mapping[str, str]) -> None:
-    found = [*tokens, *headers.values(), *(one for jar in cookies.values() for one in jar.values())]
-    REDACTOR.register(*(one for one in found if isinstance(one, str) and len(one) >= _SHORTEST_TOKEN))
+def _register_secrets(
+    tokens: Iterable[Any], cookies: Mapping[str, Mapping[str, str]], headers: Mapping[str, str]
+) -> None:
+    """Register tokens, cookies and header values for redaction, if they are long enough to be secrets."""
+    values = [*tokens, *headers.values()]
+    for jar in cookies.values():
+        values.extend(jar.values())
+    REDACTOR.register(*(value for value in values if isinstance(value, str) and len(value) >= _MIN_TOKEN_LENGTH))
 
 
 def target_of(system: Installation) -> str:
-    """Its first website, in words."""
+    """Return a phrase that names the profile's first website in messages, such as `the website "shop"`."""
     return f'the website "{next(iter(system.profile.web))}"'
 
 
 def request_of(step: Step) -> str:
-    """As the profile has it, so without the values."""
+    """Describe a request for messages, such as `GET /orders/{order}`. Placeholders are not filled in."""
     return f"the form of {step['target']}" if step["verb"] == "submit" else f"{step['method']} {step['target']}"
 
 
@@ -280,12 +350,14 @@ def explain_wrong_answer(headline: str, result: ActionResult, steps: Sequence[St
 
 
 def lacking(sentence: str, name: str, actions: Mapping[str, Action]) -> str:
-    """Why a step cannot be done, with the remedy."""
-    keepers = " or ".join(f'"{one}"' for one, action in actions.items() if name in action.keep)
+    """Return the error message for an action that uses the placeholder `name`, which has no value."""
+    providers = " or ".join(f'"{action_name}"' for action_name, action in actions.items() if name in action.keep)
     remedy = (
-        f"{keepers} must come before it" if keepers else "give it in the sentence, a column of a table, or `values`"
+        f"{providers} must come before it"
+        if providers
+        else "set it in the step's text, in a table column, or under `values`"
     )
-    return f'"{sentence}" needs {{{name}}}, which no earlier step has kept or given: {remedy}'
+    return f'"{sentence}" needs {{{name}}}, which no earlier step has set: {remedy}'
 
 
 def wrong_answer(done: ActionResult, steps: Sequence[Step]) -> str:

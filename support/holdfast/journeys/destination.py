@@ -1,4 +1,4 @@
-"""What the observer's agent must know of a website to perform actions there: addresses, trust, links and uploads."""
+"""Builds the website settings that the observer needs to perform actions: addresses, TLS trust, links and uploads."""
 
 from __future__ import annotations
 
@@ -15,28 +15,39 @@ from holdfast.profiles.actions import Action
 from holdfast.scenario.platform.authority import names_of, private_ca
 from holdfast.scenario.platform.installation import Installation
 
-_LARGEST_UPLOAD = 512 * 1024  # bytes; in base64 still below the megabyte that a proxy before an API server often allows
+_MAX_UPLOAD_BYTES = 512 * 1024  # in base64, still below the 1 MB limit of many proxies in front of an API server
 
 
 def site_for(system: Installation, actions: Mapping[str, Action], steps: Sequence[Step]) -> dict[str, Any]:
-    """The `site` of the agent's Browser. Raises Unknown when the CA or a file of these steps cannot be read."""
+    """Return the settings for the observer's HTTP client: the website's URLs, TLS trust, and the files to upload.
+
+    Raises Unknown if the CA certificate or a file cannot be read.
+    """
     site = system.profile.site
-    verifies = bool(site.authority) if site.verify is None else site.verify
-    trust = {"public": "yes", "authority": "\n".join(private_ca(system))} if verifies else {}
-    uploads = [one for step in steps for many in step["files"].values() for one in many]
+    verify_tls = bool(site.authority) if site.verify is None else site.verify
+    trust = {"public": "yes", "authority": "\n".join(private_ca(system))} if verify_tls else {}
+    upload_paths: list[str] = []
+    for step in steps:
+        for uploads in step["files"].values():
+            upload_paths.extend(upload["path"] for upload in uploads if upload["path"])
+    links = [link_in(getattr(action, action.verb)) for action in actions.values() if action.verb]
     return {
         "url": site.url,
         "base": system.website.base,
         "hosts": other_hosts(actions),
-        "links": [name for one in actions.values() if one.verb and (name := link_in(getattr(one, one.verb)))],
+        "links": [name for name in links if name],
         "trust": {"home": trust, "others": trust if site.verify else {}, "names": names_of(system) if trust else []},
-        "files": {one["path"]: uploaded(one["path"]) for one in uploads if one["path"]},
+        "files": {path: uploaded(path) for path in upload_paths},
     }
 
 
 def uploads_of(actions: Mapping[str, Action]) -> list[str]:
-    """The paths of the files that they upload."""
-    return [one.path for action in actions.values() for many in action.files.values() for one in many if one.path]
+    """Return the paths of the files that the actions upload."""
+    paths: list[str] = []
+    for action in actions.values():
+        for uploads in action.files.values():
+            paths.extend(upload.path for upload in uploads if upload.path)
+    return paths
 
 
 def uploaded(path: str) -> str:
@@ -44,12 +55,12 @@ def uploaded(path: str) -> str:
     file = workspace_dir() / path
     try:
         with file.open("rb") as source:
-            content = source.read(_LARGEST_UPLOAD + 1)
+            content = source.read(_MAX_UPLOAD_BYTES + 1)
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else error
-        remedy = f"Under `files`, write its path from {workspace_dir()}."
+        remedy = f"Under `files`, give the file's path relative to {workspace_dir()}."
         raise Unknown(Explanation(f"the file {path} cannot be uploaded: {reason}", remedies=[remedy])) from error
-    if len(content) > _LARGEST_UPLOAD:
-        headline = f"the file {path} has more than {_LARGEST_UPLOAD // 1024} KiB"
-        raise Unknown(Explanation(headline, remedies=["Upload a smaller one."]))
+    if len(content) > _MAX_UPLOAD_BYTES:
+        headline = f"the file {path} exceeds the upload limit of {_MAX_UPLOAD_BYTES // 1024} KiB"
+        raise Unknown(Explanation(headline, remedies=["Upload a smaller file."]))
     return base64.b64encode(content).decode()

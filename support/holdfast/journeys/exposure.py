@@ -1,4 +1,4 @@
-"""Until when a scenario's faults may have lost a write that the website had confirmed."""
+"""Determines the period in which a scenario's faults may have lost writes that the website had confirmed."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World
 
-_DEMOTED_S = 30.0  # after a fault, for which a former primary may still confirm writes
+_STALE_PRIMARY_S = 30.0  # how long after a fault a former primary may still confirm writes
 
 
 def exposed_until(system: Installation) -> float:
-    """Return the last moment, on the suite's clock, at which a fault may have lost a confirmed write.
+    """Return the last moment, on holdfast's clock, at which a fault may have lost a confirmed write.
 
     That is -inf if no fault could lose one, and inf while a fault lasts or if its end is not known.
     """
@@ -30,8 +30,8 @@ def exposed_until(system: Installation) -> float:
         had_fault = guard_of(world).struck or (injector is not None and injector.struck)
         return inf if had_fault else -inf
     stateless = _stateless_workloads(world.suite.profile)
-    ends = [injected.over for injected in injector.injected if not _spares_data(injected, stateless)]
-    return max(ends, default=-inf) + _DEMOTED_S
+    ends = [injected.over for injected in injector.injected if not _cannot_lose_data(injected, stateless)]
+    return max(ends, default=-inf) + _STALE_PRIMARY_S
 
 
 def _stateless_workloads(profile: Profile) -> set[str]:
@@ -45,11 +45,12 @@ def _stateless_workloads(profile: Profile) -> set[str]:
     return names
 
 
-def _spares_data(one: Injected, stateless: Collection[str]) -> bool:
-    """Whether it hits only calls, or Deployments of these names."""
-    if isinstance(one.fault, ProxyFault | Rush):
+def _cannot_lose_data(injected: Injected, stateless: Collection[str]) -> bool:
+    """Return whether a fault cannot lose data, because it affects only requests or the `stateless` Deployments."""
+    fault = injected.fault
+    if isinstance(fault, ProxyFault | Rush):
         return True
-    if isinstance(one.fault, Released):
-        return one.fault.workload == "deployments" and one.fault.deployment in stateless
-    owners = [pod.name.rsplit("-", 2)[0] if "pod-template-hash" in pod.labels else "" for pod in one.hit]
-    return bool(one.fault.namespace and owners) and all(name in stateless for name in owners)
+    if isinstance(fault, Released):
+        return fault.workload == "deployments" and fault.deployment in stateless
+    deployments = [pod.name.rsplit("-", 2)[0] if "pod-template-hash" in pod.labels else "" for pod in injected.hit]
+    return bool(fault.namespace and deployments) and all(name in stateless for name in deployments)

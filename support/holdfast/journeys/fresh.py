@@ -1,6 +1,6 @@
-"""Gives each attempt an {id} and a {uuid} of its own, where it would send those of an earlier step again and again.
+"""Gives each attempt a new {id} and {uuid} where it would otherwise keep sending those of an earlier step.
 
-A website that knows a request by them replays its first answer, also while its database is down.
+A website that deduplicates requests by these values would replay its first response, even while its database is down.
 """
 
 from __future__ import annotations
@@ -15,34 +15,41 @@ from holdfast.journeys.script import Step
 from holdfast.observer.agent.journeys.performer import SEQ
 from holdfast.profiles.actions import placeholders
 
-_NAMES = {"id", "uuid"}
+_ID_PLACEHOLDERS = {"id", "uuid"}
 
 
 def changes(step: Step) -> bool:
-    """Whether it may change something at the website, other than by signing in."""
+    """Return whether the request may modify data on the website. Signing in does not count."""
     return step["method"] not in ("GET", "HEAD", "OPTIONS") and not step.get("grants")
 
 
-def variants(steps: Sequence[Step], new: Callable[[], str]) -> Iterator[list[Step]]:
-    """The steps with both new, with a new {uuid}, and as they are: the first that the website accepts is meant.
+def variants(steps: Sequence[Step], generate_id: Callable[[], str]) -> Iterator[list[Step]]:
+    """Yield versions of the steps to try in turn: with a new {id} and {uuid}, with only a new {uuid}, and unchanged.
 
-    A name in a URL or a sign-in stays, since it says which record is meant.
+    The caller uses the first version that the website accepts. An id in a URL or a sign-in is never replaced,
+    because it refers to an existing record.
     """
-    borrowing = list(takewhile(lambda step: SEQ not in step["id"], steps))
-    own = steps[len(borrowing) :]
-    sent = {name for step in filter(changes, borrowing) for name in _used(step, _request(step))}
-    posted = {name for step in borrowing if step["method"] == "POST" for name in _used(step, _request(step))}
-    meant = {
-        name
-        for step in borrowing
-        for name in _used(step, _request(step) if step.get("grants") else [step["target"], step["query"]])
-    }
-    if "id" in sent & posted and not _NAMES & meant:
-        name = new()
-        yield [*({**step, "id": name} for step in borrowing), *own]
-    if "uuid" in sent - meant:
-        name = new()
-        yield [*({**step, "uuid": name} for step in borrowing), *own]
+    reusing_steps = list(takewhile(lambda step: SEQ not in step["id"], steps))
+    remaining_steps = steps[len(reusing_steps) :]
+    in_modifications: set[str] = set()
+    in_posts: set[str] = set()
+    references: set[str] = set()
+    for step in reusing_steps:
+        names = _placeholders_used(step, _request_fields(step))
+        if changes(step):
+            in_modifications |= names
+        if step["method"] == "POST":
+            in_posts |= names
+        if step.get("grants"):
+            references |= names
+        else:
+            references |= _placeholders_used(step, [step["target"], step["query"]])
+    if "id" in in_modifications & in_posts and _ID_PLACEHOLDERS.isdisjoint(references):
+        new_id = generate_id()
+        yield [*({**step, "id": new_id} for step in reusing_steps), *remaining_steps]
+    if "uuid" in in_modifications - references:
+        new_id = generate_id()
+        yield [*({**step, "uuid": new_id} for step in reusing_steps), *remaining_steps]
     yield list(steps)
 
 
@@ -51,7 +58,7 @@ def refuse_one_key(steps: Sequence[Step]) -> None:
     varying_names: set[str] = set()
     for step in steps:
         if SEQ in step["id"]:
-            varying_names.update(_NAMES)
+            varying_names.update(_ID_PLACEHOLDERS)
         elif step.get("uuid"):
             varying_names.add("uuid")
         if changes(step):
@@ -60,23 +67,26 @@ def refuse_one_key(steps: Sequence[Step]) -> None:
 
 
 def _require_varying_key(step: Step, varying_names: set[str]) -> None:
+    """Raise Unknown if an idempotency header uses none of the placeholders that change between attempts."""
     for header, value in step["headers"].items():
-        if "idempoten" in header.lower() and value and varying_names.isdisjoint(_used(step, value)):
+        if "idempoten" in header.lower() and value and varying_names.isdisjoint(_placeholders_used(step, value)):
             headline = (
                 f'every attempt of "{step["sentence"]}" would send the same {header}, '
-                "so the website could repeat its first answer"
+                "so the website could replay its first response without doing any work"
             )
             remedy = f'Write {header}: "{{uuid}}", and use {{uuid}} for nothing else.'
             raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
-def _request(step: Step) -> dict[str, Any]:
-    return {key: one for key, one in step.items() if key not in ("values", "sentence", "expect", "keep")}
+def _request_fields(step: Step) -> dict[str, Any]:
+    """Return the fields of a step that define the HTTP request to send."""
+    return {key: value for key, value in step.items() if key not in ("values", "sentence", "expect", "keep")}
 
 
-def _used(step: Step, part: Any) -> set[str]:
-    """The names in a part of a step, also those behind its `values`."""
-    found = set(placeholders(part))
+def _placeholders_used(step: Step, template: Any) -> set[str]:
+    """Return the placeholder names that a template uses, directly or through the step's `values`."""
+    names = set(placeholders(template))
     for name, value in reversed(step["values"]):
-        found |= set(placeholders(value)) if name in found else set()
-    return found
+        if name in names:
+            names.update(placeholders(value))
+    return names

@@ -1,4 +1,4 @@
-"""The values by which a record is removed, where the website has given them and may give them again."""
+"""Finds the server-assigned keys by which records are deleted, and which the server could reuse after data loss."""
 
 from __future__ import annotations
 
@@ -13,49 +13,77 @@ from holdfast.journeys.records import Records
 from holdfast.journeys.script import Step
 
 # A UUID, an ObjectId of MongoDB, or a ULID.
-_RANDOM = re.compile(r"(?i:[0-9a-f]{8}(-[0-9a-f]{4}){3}-|[0-9a-f]{24})|(?<![A-Z\d])0[1-7][A-Z\d]{24}(?![A-Z\d])")
-_OWN = {"id", "prefix"}
-_NO_KEY = re.compile(r"(?i)[cx]srf|token|nonce|etag")
+_RANDOM_ID = re.compile(r"(?i:[0-9a-f]{8}(-[0-9a-f]{4}){3}-|[0-9a-f]{24})|(?<![A-Z\d])0[1-7][A-Z\d]{24}(?![A-Z\d])")
+_GENERATED_PLACEHOLDERS = {"id", "prefix"}
+_NOT_A_RECORD_KEY = re.compile(r"(?i)[cx]srf|token|nonce|etag")
 
 
 @dataclass(frozen=True)
 class Keys:
-    """Those of one write."""
+    """Finds the reusable, server-assigned key (such as an order number) of each record that one action creates."""
 
     records: Records
 
     def of(self, session: Session) -> str:
-        """Empty if no other record can get it: it is random, or has the scenario's prefix, or there is none."""
-        values = [session["values"].get(name, self._earlier.get(name)) for name in self._names]
-        keys, prefix = [str(one) for one in values if one is not None], self.records.customer.shared.prefix
-        return "/".join(one for one in keys if prefix not in one and not _RANDOM.search(one))
+        """Return the key by which the record written in this session is deleted, if the server could reuse that key.
+
+        Return "" if there is no such risk: the key is random, contains the scenario's prefix, or does not exist.
+        """
+        values = [session["values"].get(name, self._earlier_values.get(name)) for name in self._key_placeholders]
+        keys = [str(value) for value in values if value is not None]
+        prefix = self.records.customer.shared.prefix
+        return "/".join(key for key in keys if prefix not in key and not _RANDOM_ID.search(key))
 
     @cached_property
-    def _earlier(self) -> dict[str, object]:
-        return {name: one for name, one in self.records.customer.known.items() if name not in self.records.kept}
+    def _earlier_values(self) -> dict[str, object]:
+        """The placeholder values from earlier steps of the scenario that this script does not overwrite."""
+        return {name: value for name, value in self.records.customer.known.items() if name not in self.records.kept}
 
     @cached_property
-    def _names(self) -> list[str]:
-        """What the write has kept itself counts before a parent's key, and the URL before the rest of a request."""
-        write, made = self.records.write, self.records.made_by
-        in_url, anywhere = _used_in(write.undo, "target", "query"), script.used(write.undo)
-        its_steps = (step for step in made.steps if any(made.writes[one] is write for one in step["writes"]))
-        own = {name for step in its_steps for name in step["keep"]}
-        in_path = _used_in([{**step, "target": step["target"].partition("?")[0]} for step in write.undo], "target")
-        if not _OWN.isdisjoint(in_path if own & in_path else in_url):
+    def _key_placeholders(self) -> list[str]:
+        """The placeholders that identify the record in its delete request, or [] if holdfast's {id} or {prefix} does.
+
+        Values from the write's response take priority over a parent record's key, and the URL over other fields.
+        """
+        write, journey = self.records.write, self.records.made_by
+        in_url = _placeholders_in_fields(write.undo, "target", "query")
+        anywhere = script.used(write.undo)
+        kept_by_write: set[str] = set()
+        for step in journey.steps:
+            if any(journey.writes[number] is write for number in step["writes"]):
+                kept_by_write.update(step["keep"])
+        in_path = _placeholders_in_fields(
+            [{**step, "target": step["target"].partition("?")[0]} for step in write.undo], "target"
+        )
+        identifying = in_path if kept_by_write & in_path else in_url
+        if _GENERATED_PLACEHOLDERS & identifying:
             return []
-        kept = {name for action in self.records.customer.actions.values() for name in action.keep}
-        sent = {name for name in _used_in(write.undo, "json", "form", "text") if not _NO_KEY.search(name)}
-        tiers = [own & in_url, own & sent]
-        if _OWN.isdisjoint(anywhere):
-            tiers += [kept & in_url, kept & sent, own & anywhere]
-        return sorted(next(filter(None, tiers), ()))
+
+        kept_by_any_action: set[str] = set()
+        for action in self.records.customer.actions.values():
+            kept_by_any_action.update(action.keep)
+        in_body = {
+            name
+            for name in _placeholders_in_fields(write.undo, "json", "form", "text")
+            if not _NOT_A_RECORD_KEY.search(name)
+        }
+        candidates = [kept_by_write & in_url, kept_by_write & in_body]
+        if _GENERATED_PLACEHOLDERS.isdisjoint(anywhere):
+            candidates += [kept_by_any_action & in_url, kept_by_any_action & in_body, kept_by_write & anywhere]
+        for names in candidates:
+            if names:
+                return sorted(names)
+        return []
 
 
 def asks_by_id(records: Records) -> bool:
-    """Whether the reading action sends or expects {id}. A header, such as an Idempotency-Key, names no record."""
+    """Return whether the read-back action sends or expects the record's {id}.
+
+    Headers do not count, because one such as Idempotency-Key does not identify a record.
+    """
     return "id" in script.used([{**step, "headers": {}} for step in records.write.read])
 
 
-def _used_in(steps: Sequence[Step], *parts: str) -> set[str]:
-    return script.used([{key: step[key] for key in ("keep", "values", *parts)} for step in steps])
+def _placeholders_in_fields(steps: Sequence[Step], *fields: str) -> set[str]:
+    """Return the names of the placeholders that the given fields of the steps need."""
+    return script.used([{key: step[key] for key in ("keep", "values", *fields)} for step in steps])

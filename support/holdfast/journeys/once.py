@@ -1,4 +1,6 @@
-"""Performs a script once, explains a wrong answer, and removes afterwards what it has created."""
+"""Performs a script once, explains an unexpected response, and registers the clean-up of the records that
+it creates.
+"""
 
 from __future__ import annotations
 
@@ -19,39 +21,41 @@ from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 
 
-def perform(customer: Customer, made: Script, sentence: str) -> None:
+def perform(customer: Customer, script: Script, sentence: str) -> None:
     """Perform the script once, and register the removal of what it has created.
 
-    Raises Broken for a wrong answer, and Unknown if the customer could not sign in.
+    Raises Broken for an unexpected response, and Unknown if the customer could not sign in.
     """
-    shares = [customer.system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
+    shares = [customer.system.left_data.expect(leftover_of(customer, write)) for write in script.writes]
     started_at = SYSTEM_CLOCK.now()
-    result = customer.perform(made.steps)
+    result = customer.perform(script.steps)
     for number, share in enumerate(shares):
         write = result.writes.get(str(number))
         share.stays(*count_outcomes([write] if write else []))
-    customer.go_on(result, made)
-    _register_removals(customer, made, result, shares, started_at)
-    _attach_requests(made, result)
+    customer.go_on(result, script)
+    _register_removals(customer, script, result, shares, started_at)
+    _attach_requests(script, result)
     if result.step < 0:
         return
-    if _is_rejected_sign_in(customer, made.steps[result.step], result.status):
-        headline = f"The tests could not sign in, so nothing is known: {sentence}."
+    if _is_rejected_sign_in(customer, script.steps[result.step], result.status):
+        headline = f'holdfast could not sign in to the website in the step "{sentence}".'
         remedy = "Check the account, its password and this action in the profile."
-        raise Unknown(replace(explain_wrong_answer(headline, result, made.steps), remedies=[remedy]))
-    raise Broken(explain_wrong_answer(f"This did not work: {sentence}.", result, made.steps))
+        raise Unknown(replace(explain_wrong_answer(headline, result, script.steps), remedies=[remedy]))
+    raise Broken(explain_wrong_answer(f"This action failed: {sentence}.", result, script.steps))
 
 
 def _passed_steps(script: Script, result: ActionResult) -> Sequence[Step]:
+    """Return the steps before the one that failed, or all steps if none failed."""
     return script.steps[: result.step] if result.step >= 0 else script.steps
 
 
 def _attach_requests(script: Script, result: ActionResult) -> None:
+    """Attach a table of the requests that were sent, and their outcomes, to the report."""
     rows = [(step["sentence"], request_of(step), "as expected") for step in _passed_steps(script, result)]
     if result.step >= 0:
         failed_step = script.steps[result.step]
         rows.append((failed_step["sentence"], request_of(failed_step), result.came))
-    attach_table("Requests", ["action", "request", "answer"], rows)
+    attach_table("Requests", ["action", "request", "response"], rows)
 
 
 def _is_rejected_sign_in(customer: Customer, step: Step, status: int) -> bool:
@@ -81,12 +85,16 @@ def _register_removals(
         # A copy of the customer, because later steps change the values that name this record.
         records = Records(replace(customer, values=customer.known), script, action)
         next_change = next_change_by_write.get(number, len(changes))
-        remove = partial(_remove, records, Written(write, started_at), shares[number], next_change)
+        remove = partial(_remove_record, records, Written(write, started_at), shares[number], next_change)
         customer.system.clean_up(f'remove what "{action.sentence}" has written', remove)
 
 
-def _remove(records: Records, written: Written, share: Share, next_change: int) -> None:
-    """Remove one record. Any change from index `next_change` on may have removed it, or hidden it from its reader."""
+def _remove_record(records: Records, written: Written, share: Share, next_change: int) -> None:
+    """Delete the record of one write during clean-up.
+
+    The scenario's later modifying requests, from index `next_change` on, may already have deleted it, or hidden it from
+    the read-back action.
+    """
     keys = Keys(records)
     later_changes = records.customer.shared.changes[next_change:]
     undo_sentence = records.write.undo[-1]["sentence"]

@@ -1,4 +1,4 @@
-"""Losses that a reading action does not show, and absences that are no loss."""
+"""Detects misleading read-backs: a lost record whose key was reused, and a stored record that pagination hides."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.journeys.records import Records
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import name_of
 
-_ALIKE = 3  # sound writes for each key, on average, at which a key names no single one
+_SHARED_KEY_RATIO = 3  # at this average number of writes per key before the fault, keys do not identify records
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,64 +27,94 @@ class Confirmed:
 
     @property
     def name(self) -> str:
-        """As a verdict calls it."""
+        """The name of this write in the ledger and in verdicts."""
         return name_of(self.attempt.probe, self.attempt.seq)
 
 
-def overwritten(writes: Sequence[Confirmed], fault: float) -> Iterator[Attempt]:
-    """Those whose key the website has given again, as a sequence does that has gone back: the later one is shown.
+def overwritten(writes: Sequence[Confirmed], fault_at: float) -> Iterator[Attempt]:
+    """Yield the lost writes whose key the website has reassigned, for example after a sequence was rolled back.
 
-    Raises Unknown when writes had the same key before the fault, too.
+    Reading such a key returns the later record, which hides the loss.
+    Raises Unknown if different writes had the same key even before the fault.
     """
-    keyed = sorted((one for one in writes if one.records.key_of(one.session)), key=lambda one: one.attempt.end)
-    blind = {one.attempt.probe for one in keyed} - set(_with_own_keys(keyed, fault))
-    last = {one.records.key_of(one.session): one.attempt for one in keyed if one.attempt.probe not in blind}
-    for one in (one for one in keyed if one.attempt.probe not in blind):
-        if last[one.records.key_of(one.session)].planned != one.attempt.planned:  # not by another write of its attempt
-            yield one.attempt
+    keyed = [write for write in writes if write.records.key_of(write.session)]
+    keyed.sort(key=lambda write: write.attempt.end)
+    probes = set(_probes_with_unique_keys(keyed, fault_at))
+    comparable = [write for write in keyed if write.attempt.probe in probes]
+    latest_by_key = {write.records.key_of(write.session): write.attempt for write in comparable}
+    for write in comparable:
+        latest = latest_by_key[write.records.key_of(write.session)]
+        if latest.planned != write.attempt.planned:  # two writes of the same attempt may share a key
+            yield write.attempt
 
 
-def _with_own_keys(writes: Sequence[Confirmed], fault: float) -> Iterator[str]:
-    """The ledger's clients whose keys count for the whole website, and not for one session each."""
-    for client, records in {one.attempt.probe: one.records for one in writes}.items():
-        sound = [one.session for one in writes if one.attempt.probe == client and one.attempt.end <= fault]
-        sound.append(records.trial)
-        keys = {records.key_of(one) for one in sound}
-        if len(sound) < 2 or (len(keys) > 1 and _ALIKE * len(keys) > len(sound)):
-            yield client
-        elif not records.needs_own_session(sound):
-            raise _unproved(records, "asks for the same thing after different writes, so it would show a lost one, too")
+def _probes_with_unique_keys(writes: Sequence[Confirmed], fault_at: float) -> Iterator[str]:
+    """Yield the names of the probes whose record keys are unique across the website, not only within a session.
+
+    Raises Unknown if keys repeat even within one session.
+    """
+    records_by_probe = {write.attempt.probe: write.records for write in writes}
+    for probe, records in records_by_probe.items():
+        sessions = [write.session for write in writes if write.attempt.probe == probe and write.attempt.end <= fault_at]
+        sessions.append(records.trial)
+        keys = {records.key_of(session) for session in sessions}
+        if len(sessions) < 2 or (len(keys) > 1 and _SHARED_KEY_RATIO * len(keys) > len(sessions)):
+            yield probe
+        elif not records.needs_own_session(sessions):
+            raise _inconclusive_read_error(
+                records, "sends the same request for different records, so it cannot detect a lost one"
+            )
 
 
 def doubt_about_list(
-    records: Records, sessions: Sequence[Session], write_one: Callable[[], Session | None]
+    records: Records, sessions: Sequence[Session], write_record: Callable[[], Session | None]
 ) -> Unknown | None:
-    """For a list that lacks confirmed records; None if it has the oldest, and takes one more without dropping any."""
-    partial = _unproved(records, "does not show all confirmed records, but may be only one page of a list")
-    before = _shown(records, [records.trial, *sessions])
-    if (
-        before[0]
-        and "cookies" in sessions[-1]
-        and not _shown(records, [{**sessions[-1], "values": records.trial["values"]}])[0]
-    ):
-        return None  # each session has a list of its own, such as a cart
-    if not before[0] or (newest := write_one()) is None:
-        return partial
-    there: ComplaintMatcher[bool] = without_complaints("one more record", lambda seen: [] if seen else ["not shown"])
+    """Check whether pagination could explain why a list lacks confirmed records, and if so return the error to raise.
+
+    Return None if the records are really lost: the list still shows the oldest record, and shows a newly written one
+    without dropping another.
+    """
+    may_be_paginated = _inconclusive_read_error(
+        records, "does not show all confirmed records, but may be only one page of a list"
+    )
+    visible_before = _check_visibility(records, [records.trial, *sessions])
+    if not visible_before[0]:
+        return may_be_paginated
+    if "cookies" in sessions[-1]:
+        oldest_in_other_session = {**sessions[-1], "values": records.trial["values"]}
+        if not _check_visibility(records, [oldest_in_other_session])[0]:
+            return None  # each session has a separate list, such as a cart
+    newest = write_record()
+    if newest is None:
+        return may_be_paginated
+    is_visible: ComplaintMatcher[bool] = without_complaints(
+        "one more record", lambda visible: [] if visible else ["not shown"]
+    )
     try:
-        eventually(lambda _: _shown(records, [newest])[0], there, records.shown_s, "The list has no room")
+        eventually(
+            lambda _: _check_visibility(records, [newest])[0],
+            is_visible,
+            records.shown_s,
+            "The list does not show a newly written record",
+        )
     except Broken:
-        return partial
-    after = _shown(records, [records.trial, *sessions])
-    return partial if any(was and not now for was, now in zip(before, after, strict=True)) else None
+        return may_be_paginated
+    visible_after = _check_visibility(records, [records.trial, *sessions])
+    if any(before and not after for before, after in zip(visible_before, visible_after, strict=True)):
+        return may_be_paginated
+    return None
 
 
-def _shown(records: Records, sessions: Sequence[Session]) -> list[bool]:
-    return [bool(times) for times, _ in records.found(sessions)]
+def _check_visibility(records: Records, sessions: Sequence[Session]) -> list[bool]:
+    """Return, for each session, whether the website shows the record that was written in it."""
+    return [bool(count) for count, _ in records.found(sessions)]
 
 
-def _unproved(records: Records, reason: str) -> Unknown:
-    reading = records.write.read[-1]["sentence"]
-    headline = f'It is not known whether everything is there: "{reading}" {reason}.'
-    remedy = f'Send {{id}} in "{records.write.sentence}", and let "{reading}" ask for it, as in /orders?q={{id}}.'
+def _inconclusive_read_error(records: Records, reason: str) -> Unknown:
+    """Return the error for a read-back action that cannot prove whether data was lost."""
+    read_action = records.write.read[-1]["sentence"]
+    headline = f'holdfast cannot verify that no data was lost: "{read_action}" {reason}.'
+    remedy = (
+        f'Send {{id}} in "{records.write.sentence}", and make "{read_action}" search for it, as in /orders?q={{id}}.'
+    )
     return Unknown(Explanation(headline, remedies=[remedy]))

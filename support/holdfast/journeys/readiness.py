@@ -24,14 +24,19 @@ def await_website(system: Installation) -> None:
     world = system.left_data.world
     ready: ComplaintMatcher[list[str]] = without_complaints("a ready pod of each workload", list)
     with contextlib.suppress(ApiError, Broken):
-        if isinstance(world, World) and _awaited_workloads(system):
-            within = comeback_of(world).patience(world.suite.limits.rejoin)
+        if isinstance(world, World) and _unready_workloads(system):
+            timeout_s = comeback_of(world).patience(world.suite.limits.rejoin)
             eventually(
-                lambda _: _awaited_workloads(system), ready, within, "The website is not ready", lasting=_ROUTED_S
+                lambda _: _unready_workloads(system),
+                ready,
+                timeout_s,
+                "The website is not ready",
+                lasting=_ROUTED_S,
             )
 
 
-def _awaited_workloads(system: Installation) -> list[str]:
+def _unready_workloads(system: Installation) -> list[str]:
+    """Return the website's workloads that have pods but no ready pod. Return [] after Ctrl-C, to end the wait."""
     if interrupts.is_stopping():
         return []
     parts = system.parts

@@ -1,4 +1,4 @@
-"""What one write of a journey has created: found again for the ledger, and removed."""
+"""Reads back and deletes the records that one action of a journey has created."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from holdfast.observer.leftovers import Leftover, Share
 from holdfast.profiles.actions import placeholders
 from holdfast.report.caveats import attach_caveat
 
-SHOWN_S = 10.0  # until an acknowledged write must be visible, unless its reading action waits longer
-_AT_ONCE = 8  # concurrent requests: reading back must not be a load test
-_REMOVED_AT_ONCE = 4
-_REPEATS = 4  # further rounds for what has failed, while each leaves less
-_GONE = (404, 410)
-_NO_NUMBER = 1_999_999_999  # fits an integer column, and is hardly ever used
+SHOWN_S = 10.0  # how soon a confirmed write must be visible, unless its read-back action waits longer
+_READ_CONCURRENCY = 8  # low, because reading back must not be a load test
+_DELETE_CONCURRENCY = 4
+_MAX_RETRIES = 4  # retries stop earlier if a round makes no progress
+_NOT_FOUND_STATUSES = (404, 410)
+_UNUSED_NUMBER = 1_999_999_999  # fits an integer column, and is hardly ever used
 
-_Writes = list[Mapping[str, Any]]  # as the agent has noted them
+_Writes = list[Mapping[str, Any]]  # the outcome and session of each write, as the observer reports them
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,179 +42,231 @@ class _FailedRemoval:
 
 
 def is_short_form(customer: Customer, write: WritingAction) -> bool:
-    """Whether it stands for the key `write` of the website."""
-    short = customer.system.profile.site.write
-    return short is not None and write.sentence in short.actions
+    """Return whether the action was generated from the website's `write` shorthand in the profile."""
+    shorthand = customer.system.profile.site.write
+    return shorthand is not None and write.sentence in shorthand.actions
 
 
 def leftover_of(customer: Customer, write: WritingAction) -> Leftover:
-    """What stays of this write when its clean-up does not run, or fails."""
+    """Describe, for the user, the test data that this action leaves behind if its clean-up fails or does not run."""
     is_short = is_short_form(customer, write)
     if not write.undo:
         key = "write.remove" if is_short else "undone_by"
-        remedy = f"Remove them in the application; with `{key}` in the profile, later runs leave none."
+        remedy = f"Remove them in the application. Set `{key}` in the profile so that later runs delete their records."
     elif is_short:
         remedy = "Remove each with DELETE at the path of `write.remove` in the profile."
     else:
-        remedy = f'Remove them as the action "{write.undone_by}" does.'
+        remedy = f'Remove them with the requests of the action "{write.undone_by}".'
     return Leftover(target_of(customer.system), f'records of "{write.sentence}"', customer.shared.prefix, remedy)
 
 
 @dataclass(frozen=True)
 class Records:
-    """A record is known by the session in which it was written."""
+    """Reads back and deletes the records that one action creates.
+
+    A record is identified by the session in which it was written: its placeholder values and cookies.
+    """
 
     customer: Customer
     made_by: Script
     write: WritingAction
-    # Occurrences of its {id} in the answer for a record that was written once, and for one that never was: a page may
-    # echo what was asked for. Equal: only the expectations of the reading action tell.
+    # How often the response contains the {id} of a stored record, and of one that was never written (a page may echo
+    # the search term). If the two are equal, only the read-back action's expectations show whether a record exists.
     once: int = 0
     never: int = 0
-    absent: int = 0  # the status for one that never was written, where that looks like being signed out
-    public: bool = False  # whether a guest's record is shown without the cookies that the guest was given
-    places: tuple[copies.Places, copies.Places] = ({}, {})  # of those occurrences: once, and never
-    trial: Session = field(default_factory=dict)  # the record that was written once
+    absent: int = 0  # the HTTP status for a nonexistent record, if that response looks like a rejected session
+    public: bool = False  # whether a guest's record is visible without the guest's cookies
+    places: tuple[copies.Places, copies.Places] = ({}, {})  # where the {id} occurs, for `once` and for `never`
+    trial: Session = field(default_factory=dict)  # the reference record used for calibration; empty before that
 
     @property
     def shown_s(self) -> float:
+        """The number of seconds within which a confirmed record must become visible."""
         return max(SHOWN_S, float(sum(step["wait_s"] for step in self.write.read)))
 
     @property
     def shows_doubles(self) -> bool:
-        """Not where it is asked for by a name that the website has given: a second copy has another."""
+        """Whether the read-back action can detect a duplicated record.
+
+        A lookup by a server-assigned key cannot, because the duplicate has a different key.
+        """
         return self.once > self.never and self.kept.isdisjoint(script.used(self.write.read))
 
     @property
     def is_list(self) -> bool:
-        """Whether the reading action sends nothing that names the record, and looks for it in the answer."""
+        """Whether the read-back action fetches a list and searches it, rather than requesting one specific record."""
         requests = [{**step, "expect": {}, "keep": dict.fromkeys(step["keep"])} for step in self.write.read]
         return script.used(requests).isdisjoint({"id", *self.kept})
 
     def key_of(self, session: Session) -> str:
-        """What the website has given and the reading action asks for, where only that tells the record; else empty."""
-        if not self._key:
+        """Return a string that identifies a record by its read-back URL and its server-assigned key.
+
+        Return "" if reading back does not depend on such a key alone, for example because it also checks the {id}.
+        """
+        if not self._key_placeholders:
             return ""
-        return repr([[step["target"] for step in self.write.read], [session["values"].get(one) for one in self._key]])
+        urls = [step["target"] for step in self.write.read]
+        return repr([urls, [session["values"].get(name) for name in self._key_placeholders]])
 
     def needs_own_session(self, sessions: Sequence[Session]) -> bool:
-        """Whether these are read as different customers."""
-        return not self.public and len({repr({**one, "values": None}) for one in sessions}) > 1
+        """Return whether these records are private to different sessions, so that one customer cannot read them all."""
+        return not self.public and len({repr({**session, "values": None}) for session in sessions}) > 1
 
     @cached_property
-    def _key(self) -> list[str]:
+    def _key_placeholders(self) -> list[str]:
+        """The names of the server-assigned values by which a record is read back, or [] if its {id} identifies it."""
         used = script.used(self.write.read)
-        return [] if self.once > self.never or "id" in used else sorted(self.kept & used)
+        if self.once > self.never or "id" in used:
+            return []
+        return sorted(self.kept & used)
 
     @cached_property
     def kept(self) -> set[str]:
-        """The names of what the script keeps, but for its sign-in."""
-        steps = (step for step in self.made_by.steps if step["writes"] or not step["signs_in"])
-        return {name for step in steps for name in step["keep"]}
+        """The names of the values that the script extracts from responses, except for those of its sign-in."""
+        names: set[str] = set()
+        for step in self.made_by.steps:
+            if step["writes"] or not step["signs_in"]:
+                names.update(step["keep"])
+        return names
 
-    def calibrated(self, tried: Session, before: Session | None = None) -> Self:
-        """Return a copy that knows how the reading action shows a stored record, and one that nobody wrote.
+    def calibrated(self, reference: Session, before_write: Session | None = None) -> Self:
+        """Read one stored record and one nonexistent record, and return a copy that uses both responses as baselines.
 
-        `tried` is a write that was just confirmed. If an earlier write of the script has the same {id}, `before` is an
-        attempt that ended before this write. Raises Unknown if a stored record cannot be distinguished from none.
+        `reference` is the session of a write that was just confirmed. If an earlier write of the script has the same
+        {id}, `before_write` is the session of an attempt that stopped before this write. Raises Unknown if the two
+        responses cannot be distinguished.
         """
         unused_values = {
-            name: _unlike(value) if name in self.kept else value for name, value in tried["values"].items()
+            name: _nonexistent_key_like(value) if name in self.kept else value
+            for name, value in reference["values"].items()
         }
         unused_id = self.customer.shared.name()
-        if before:
-            unwritten = {**before, "values": unused_values | before["values"]}
+        if before_write:
+            unwritten = {**before_write, "values": unused_values | before_write["values"]}
         else:
-            unwritten = {**tried, "values": unused_values | {"id": unused_id}}
-        never = self._read([unwritten], closely=True)[0]
-        once = self._await_shown(tried, never)
+            unwritten = {**reference, "values": unused_values | {"id": unused_id}}
+        when_absent = self._read_records([unwritten], with_positions=True)[0]
+        when_stored = self._wait_until_visible(reference, when_absent)
         records = replace(
             self,
-            once=once.count,
-            never=never.count,
-            absent=never.status if never.signed_out else 0,
-            places=(once.places, never.places),
-            trial=tried,
+            once=when_stored.count,
+            never=when_absent.count,
+            absent=when_absent.status if when_absent.signed_out else 0,
+            places=(when_stored.places, when_absent.places),
+            trial=reference,
         )
-        if "cookies" not in tried or any(step["signs_in"] for step in self.made_by.steps):
+        if "cookies" not in reference or any(step["signs_in"] for step in self.made_by.steps):
             return records
-        as_stranger = self._do(self.write.read, [{"values": tried["values"]}])[0]
-        return replace(records, public=as_stranger.step < 0 and as_stranger.count == once.count)
+        without_cookies = self._run_steps(self.write.read, [{"values": reference["values"]}])[0]
+        return replace(records, public=without_cookies.step < 0 and without_cookies.count == when_stored.count)
 
-    def _await_shown(self, session: Session, never: ActionResult) -> ActionResult:
-        """Read a confirmed record until the result differs from `never`, the result for one that nobody wrote."""
+    def _wait_until_visible(self, session: Session, when_absent: ActionResult) -> ActionResult:
+        """Poll a confirmed record until the result differs from that for a nonexistent one. Raises Unknown
+        on timeout.
+        """
 
         def complaints(result: ActionResult) -> list[str]:
             if result.step >= 0:
                 return [self._describe_failed_read(result)]
-            if never.step < 0 and result.count <= never.count:
-                return [f'"{self.write.read[-1]["sentence"]}" shows it as often as a name that was never written']
+            if when_absent.step < 0 and result.count <= when_absent.count:
+                read_action = self.write.read[-1]["sentence"]
+                return [f'the response to "{read_action}" does not distinguish it from a record that was never written']
             return []
 
-        is_shown: ComplaintMatcher[ActionResult] = without_complaints("what was written", complaints)
-        reason = "Something that was just confirmed cannot be found again, and nothing was broken on purpose"
+        is_shown: ComplaintMatcher[ActionResult] = without_complaints("the written record", complaints)
+        reason = "A record that the website has just confirmed cannot be read back, although no fault was injected"
         try:
-            return eventually(lambda _: self._read([session], closely=True)[0], is_shown, self.shown_s, reason)
+            return eventually(
+                lambda _: self._read_records([session], with_positions=True)[0], is_shown, self.shown_s, reason
+            )
         except Broken as broken:
             raise Unknown(explanation_of(broken)) from broken  # it may be the profile that is wrong
 
     def found(self, sessions: Sequence[Session]) -> Iterator[tuple[int, bool]]:
-        """For each: how often it is there, up to twice, and whether as expected. Raises Unknown for a silent page."""
-        seen = self._read(sessions)
-        odd = [place for place, one in enumerate(seen) if self._says_nothing(one) or one.count > self.once]
-        for _ in range(0 if _all_hang(seen) else _REPEATS):
-            for place, again in zip(odd, self._read([sessions[one] for one in odd], closely=True), strict=True):
-                seen[place] = again
-            before, odd = len(odd), [place for place in odd if self._says_nothing(seen[place])]
-            if len(odd) in (0, before):
-                break
-        for one in filter(self._says_nothing, seen):
-            raise Unknown(f"the written records could not be read: {self._describe_failed_read(one)}")
+        """Read back each session's record, and yield (number of copies from 0 to 2, whether its content is right).
+
+        Raises Unknown if the website gives no usable response for a record, even after retries.
+        """
+        results = self._read_with_retries(sessions)
+        for result in results:
+            self._require_conclusive(result)
         if self.once <= self.never:
-            yield from ((int(one.step < 0), True) for one in seen)
+            for result in results:
+                yield int(result.step < 0), True
             return
-        counts, grown = copies.counts_records(self.write.read, self.kept), any(one.count > self.once for one in seen)
-        trial = self._read([self.trial], closely=True)[0].places if grown else {}
-        for one in seen:
-            may_be_two = one.count > self.once and not (counts and one.step < 0)
-            twice = may_be_two and copies.is_doubled(one.places, *self.places, trial)
-            yield (one.count > self.never) + twice, one.step < 0
+        expects_single_match = copies.counts_records(self.write.read, self.kept)
+        reference_now: copies.Places = {}
+        if any(result.count > self.once for result in results):
+            reference_now = self._read_records([self.trial], with_positions=True)[0].places
+        for result in results:
+            passed = result.step < 0
+            count = 1 if result.count > self.never else 0
+            may_be_duplicate = result.count > self.once and not (expects_single_match and passed)
+            if may_be_duplicate and copies.is_doubled(result.places, *self.places, reference_now):
+                count += 1
+            yield count, passed
+
+    def _read_with_retries(self, sessions: Sequence[Session]) -> list[ActionResult]:
+        """Read each session's record, and read it again if the result is inconclusive or suggests a duplicate."""
+        results = self._read_records(sessions)
+        if _all_timed_out(results):
+            return results
+        pending = [
+            index for index, result in enumerate(results) if self._is_inconclusive(result) or result.count > self.once
+        ]
+        for _ in range(_MAX_RETRIES):
+            retried = self._read_records([sessions[index] for index in pending], with_positions=True)
+            for index, result in zip(pending, retried, strict=True):
+                results[index] = result
+            pending = [index for index in pending if self._is_inconclusive(results[index])]
+            if len(pending) in (0, len(retried)):
+                break
+        return results
+
+    def _require_conclusive(self, result: ActionResult) -> None:
+        """Raise Unknown if the result of a read does not show whether the record exists."""
+        if self._is_inconclusive(result):
+            raise Unknown(f"the written records could not be read: {self._describe_failed_read(result)}")
 
     def is_own(self, session: Session) -> bool:
-        """Without calibration: whether it is shown for its {id}, and not so for another. Raises as `found` does."""
-        other = {**session, "values": session["values"] | {"id": self.customer.shared.name()}}
-        seen, never = self._read([session, other])
-        if self._says_nothing(seen):
-            raise Unknown(f"the written records could not be read: {self._describe_failed_read(seen)}")
-        return not self._says_nothing(never) and (seen.count > never.count or seen.step < 0 <= never.step)
+        """Return whether the website still shows this session's record with the {id} that holdfast gave it.
 
-    def remove(self, writes: Sequence[Mapping[str, Any]], share: Share | None = None, spared: int = 0) -> int:
-        """Remove the records of these writes. Return how many stay because the responses that named them were lost.
+        This needs no calibration: it compares with a read for an unused {id}. Raises Unknown if the read fails.
+        """
+        unwritten = {**session, "values": session["values"] | {"id": self.customer.shared.name()}}
+        result, control = self._read_records([session, unwritten])
+        self._require_conclusive(result)
+        if self._is_inconclusive(control):
+            return False
+        return result.count > control.count or (result.step < 0 and control.step >= 0)
 
-        `share` is updated with the number of records that stay, including `spared` others.
-        Raises Unknown if a removal fails.
+    def remove(self, writes: Sequence[Mapping[str, Any]], share: Share | None = None, skipped: int = 0) -> int:
+        """Delete the records of these writes. Return how many may remain because the response with their key was lost.
+
+        `share`, the count of leftover test data, is set to what remains, plus the `skipped` records that the caller has
+        chosen not to delete. Raises Unknown if a deletion fails.
         """
         needed_names = sorted(script.used(self.write.undo))
-        unnamed = 0
+        without_key = 0
         if {"id", "prefix"}.isdisjoint(needed_names):
-            writes, unnamed = self._named(writes, needed_names)
+            writes, without_key = self._recover_keys(writes, needed_names)
         failures = self._remove_groups(self._group_by_removal(writes, needed_names))
-        staying = list(chain.from_iterable(failure.writes for failure in failures))
+        remaining = list(chain.from_iterable(failure.writes for failure in failures))
         if share:
-            confirmed, unknown = count_outcomes(staying)
-            share.stays(confirmed, unknown + spared + unnamed)
+            confirmed, unknown = count_outcomes(remaining)
+            share.stays(confirmed, unknown + skipped + without_key)
         if failures:
-            headline = not_deleted(staying, self.customer.shared.prefix)
+            headline = not_deleted(remaining, self.customer.shared.prefix)
             raise Unknown(_explain_failure(headline, failures[0].result, self.write.undo))
-        return unnamed
+        return without_key
 
     def _group_by_removal(self, writes: Sequence[Mapping[str, Any]], needed_names: Sequence[str]) -> list[_Writes]:
         """Group the writes that one and the same request removes, so that it is sent only once."""
-        # An unconfirmed write is removed only by a name of its own. Any other name may be that of somebody's record.
-        by_own_name = not {"id", "prefix", *self.kept}.isdisjoint(needed_names)
+        # Delete an unconfirmed write only by a value that it has produced. Any other may identify a real user's record.
+        deletes_by_written_value = not {"id", "prefix", *self.kept}.isdisjoint(needed_names)
         groups: dict[str, _Writes] = {}
         for write in writes:
-            if write["outcome"] == "ok" or (write["outcome"] == "info" and by_own_name):
+            if write["outcome"] == "ok" or (write["outcome"] == "info" and deletes_by_written_value):
                 session = write["session"]
                 cookies = None if "prefix" in needed_names else session.get("cookies")
                 values = [session["values"].get(name) for name in needed_names]
@@ -222,21 +274,23 @@ class Records:
         return list(groups.values())
 
     def _remove_groups(self, groups: list[_Writes]) -> list[_FailedRemoval]:
-        """Remove the groups, and retry for as long as each round leaves fewer. Return the last round's failures."""
+        """Delete each group of records, retrying while the number of failures falls. Return the last
+        round's failures.
+        """
         undo = self.write.undo
         results: list[ActionResult] = []
         failures: list[_FailedRemoval] = []
         # Retries go one at a time, because a website may reject concurrent changes to one list.
-        for concurrency in [_REMOVED_AT_ONCE] + [1] * _REPEATS:
+        for concurrency in [_DELETE_CONCURRENCY] + [1] * _MAX_RETRIES:
             sessions = [group[0]["session"] for group in groups]
-            still_hangs = _all_hang(results) and hangs(self._do(undo, sessions[:1], 1)[0])
+            still_hangs = _all_timed_out(results) and hangs(self._run_steps(undo, sessions[:1], 1)[0])
             if not still_hangs:
-                results = self._do(_sharing(undo) if concurrency > 1 else undo, sessions, concurrency)
+                results = self._run_steps(_mark_shared_pages(undo) if concurrency > 1 else undo, sessions, concurrency)
             failures = []
             for group, result in zip(groups, results, strict=True):
-                if self._stays(group, result):
+                if self._may_remain(group, result):
                     failures.append(_FailedRemoval(group, result))
-            if self.write.read and not _all_hang(results):
+            if self.write.read and not _all_timed_out(results):
                 with contextlib.suppress(Unknown):
                     failures = self._still_stored(failures)
             if concurrency == 1 and len(failures) in (0, len(groups)):
@@ -245,94 +299,137 @@ class Records:
         return failures
 
     def _still_stored(self, failures: Sequence[_FailedRemoval]) -> list[_FailedRemoval]:
-        """Return the failures whose records the website shows. What was never stored cannot be removed."""
+        """Return the failed deletions whose records are still visible. The other records may never have
+        been stored.
+        """
         sessions: list[Session] = []
         for failure in failures:
             sessions.extend(write["session"] for write in failure.writes)
         counts = iter([count for count, _ in self.found(sessions)])
         return [failure for failure in failures if sum(islice(counts, len(failure.writes)))]
 
-    def _named(self, writes: Sequence[Mapping[str, Any]], needs: Sequence[str]) -> tuple[list[Mapping[str, Any]], int]:
-        """A write whose answer was lost gets what the reading action keeps of it. Also how many others may stay."""
-        found, lost = (
-            [one for one in writes if one["outcome"] != "info"],
-            [one for one in writes if one["outcome"] == "info"],
-        )
-        by_id = bool(self.write.read) and self.kept.isdisjoint(script.used(self.write.read))
-        if self.is_list:  # what is kept of it without {id}, such as $[0].id, may be of any record
-            places = (where for step in self.write.read for name, where in step["keep"].items() if name in needs)
-            by_id = by_id and not any({"id", "uuid"}.isdisjoint(placeholders(where)) for where in places)
-        ends = self._do(self.write.read, [one["session"] for one in lost]) if by_id else [None] * len(lost)
-        staying = 0
-        for one, end in zip(lost, ends, strict=True):
-            values = one["session"]["values"] | (end.values if end and end.step < 0 and end.count else {})
-            if (kept := self.kept.intersection(needs)) and kept <= values.keys():
-                found.append({**one, "session": {**one["session"], "values": values}})
-            else:
-                staying += end is None or end.step < 0 or self._says_nothing(end)
-        if staying:
-            names = f"their {{id}} begins with {self.customer.shared.prefix}"
+    def _recover_keys(self, writes: Sequence[Mapping[str, Any]], needed_names: Sequence[str]) -> tuple[_Writes, int]:
+        """Look up the keys needed to delete the writes whose responses were lost, by reading their records back.
+
+        Return the writes to clean up, and the number of records that may remain because no key was found.
+        """
+        resolved = [write for write in writes if write["outcome"] != "info"]
+        unconfirmed = [write for write in writes if write["outcome"] == "info"]
+        results: Sequence[ActionResult | None] = [None] * len(unconfirmed)
+        if self._can_look_up_keys(needed_names):
+            results = self._run_steps(self.write.read, [write["session"] for write in unconfirmed])
+        key_names = self.kept.intersection(needed_names)
+        remaining = 0
+        for write, result in zip(unconfirmed, results, strict=True):
+            values = dict(write["session"]["values"])
+            if result and result.step < 0 and result.count:
+                values.update(result.values)
+            if key_names and key_names <= values.keys():
+                resolved.append({**write, "session": {**write["session"], "values": values}})
+            elif result is None or result.step < 0 or self._is_inconclusive(result):
+                remaining += 1
+        if remaining:
             attach_caveat(
-                f'Up to {staying} records of "{self.write.sentence}" were left, as their answers were lost; {names}.'
+                f'Up to {remaining} records of "{self.write.sentence}" were not deleted, because the responses with '
+                f"their keys never arrived. Their {{id}} begins with {self.customer.shared.prefix}."
             )
-        return found, staying
+        return resolved, remaining
 
-    def _stays(self, writes: Sequence[Mapping[str, Any]], end: ActionResult) -> bool:
-        if end.step < 0:
+    def _can_look_up_keys(self, needed_names: Sequence[str]) -> bool:
+        """Return whether the read-back action can find a record, and the values needed to delete it, by {id} alone."""
+        if not self.write.read or self.kept & script.used(self.write.read):
             return False
-        if end.status in _GONE:  # as a wrong path is answered, too: the reading action can tell
-            return bool(self.write.read) and any(one["outcome"] == "ok" for one in writes)
-        unnamed = end.no_value or (end.step < len(self.write.undo) - 1 and 200 <= end.status < 300)
-        # One that is unnamed and unconfirmed has lost its answer, or is not there.
-        return not unnamed or any(one["outcome"] == "ok" for one in writes)
+        if self.is_list:
+            # A selector without {id}, such as $[0].id, could pick any record in the list.
+            for step in self.write.read:
+                for name, selector in step["keep"].items():
+                    if name in needed_names and {"id", "uuid"}.isdisjoint(placeholders(selector)):
+                        return False
+        return True
 
-    def _says_nothing(self, seen: ActionResult) -> bool:
-        if seen.no_value or (seen.status and seen.status == self.absent):
+    def _may_remain(self, writes: Sequence[Mapping[str, Any]], result: ActionResult) -> bool:
+        """Return whether the records of these writes may still exist, given the result of their delete request."""
+        if result.step < 0:
             return False
-        return seen.signed_out or seen.status in (0, TOO_MANY) or seen.status >= 500
+        any_confirmed = any(write["outcome"] == "ok" for write in writes)
+        if result.status in _NOT_FOUND_STATUSES:  # a wrong path gets this status too, so let the read-back action check
+            return bool(self.write.read) and any_confirmed
+        key_not_found = result.no_value or (result.step < len(self.write.undo) - 1 and 200 <= result.status < 300)
+        # An unconfirmed write without a key either lost its response or was never stored.
+        return not key_not_found or any_confirmed
+
+    def _is_inconclusive(self, result: ActionResult) -> bool:
+        """Return whether a read leaves open if the record exists: no response, 429, 5xx, or a rejected session."""
+        if result.no_value or (result.status and result.status == self.absent):
+            return False
+        return result.signed_out or result.status in (0, TOO_MANY) or result.status >= 500
 
     def _describe_failed_read(self, result: ActionResult) -> str:
-        """Describe on one line why the reading action has failed."""
+        """Describe on one line why the read-back action has failed."""
         entries = _explain_failure("", result, self.write.read).entries()
         return "; ".join(" ".join(str(entry).split()) for entry in entries)
 
-    def _read(self, sessions: Sequence[Session], *, closely: bool = False) -> list[ActionResult]:
-        """A list is fetched as one customer for all; only what that one is not shown is read in its own session."""
-        seen = dict[int, ActionResult]()
+    def _read_records(self, sessions: Sequence[Session], *, with_positions: bool = False) -> list[ActionResult]:
+        """Run the read-back action for each session's record. `with_positions` also reports where its {id} occurs.
+
+        To save requests, a list is first fetched in one session. Only records missing from it are read individually.
+        """
+        results: dict[int, ActionResult] = {}
         if self.is_list and len(sessions) > 1 and "cookies" in sessions[-1] and not self.public:
-            ended = self._do(self.write.read, sessions[-1:])[0]
-            as_one = [{**one, "cookies": ended.cookies, "headers": ended.headers} for one in sessions]
-            ends = enumerate(self._do(self.write.read, as_one) if not self._says_nothing(ended) else ())
-            seen = {place: end for place, end in ends if end.step < 0 and end.count == self.once}
-        left = [place for place in range(len(sessions)) if place not in seen]
-        seen |= zip(left, self._read_each([sessions[place] for place in left], closely=closely), strict=True)
-        return [seen[place] for place in range(len(sessions))]
+            first_read = self._run_steps(self.write.read, sessions[-1:])[0]
+            if not self._is_inconclusive(first_read):
+                as_one_customer = [_with_cookies_from(first_read, session) for session in sessions]
+                for index, result in enumerate(self._run_steps(self.write.read, as_one_customer)):
+                    if result.step < 0 and result.count == self.once:
+                        results[index] = result
+        pending = [index for index in range(len(sessions)) if index not in results]
+        individual_results = self._read_individually(
+            [sessions[index] for index in pending], with_positions=with_positions
+        )
+        results.update(zip(pending, individual_results, strict=True))
+        return [results[index] for index in range(len(sessions))]
 
-    def _read_each(self, sessions: Sequence[Session], *, closely: bool) -> list[ActionResult]:
-        """Each session looks twice: its first page may carry a message that names the record, stored or not."""
-        steps = [{**step, "closely": closely} for step in self.write.read]
-        if self.public or not any("cookies" in one for one in sessions):
-            sessions = [{"values": one["values"]} for one in sessions]
-            self._do(self.write.read, sessions[:1])
-            return self._do(steps, sessions)
-        if _all_hang(ends := self._do(self.write.read, sessions)):
-            return ends
-        first = zip(sessions, ends, strict=True)
-        return self._do(steps, [{**one, "cookies": end.cookies, "headers": end.headers} for one, end in first])
+    def _read_individually(self, sessions: Sequence[Session], *, with_positions: bool) -> list[ActionResult]:
+        """Read each record in the session that wrote it, or in the customer's session if it needs no cookies.
 
-    def _do(self, steps: Sequence[Step], sessions: Sequence[Session], at_once: int = 0) -> list[ActionResult]:
-        """Reads, unless `at_once` is given. What an earlier step of the scenario has kept is of another record."""
-        told = self.customer.told(steps if at_once else [{**step, "wait_s": 0} for step in steps])
-        values = {name: one for name, one in told["session"]["values"].items() if name not in self.kept}
-        told["session"] |= {"values": values}
-        told["sign_in"] = [{**step, "id": ""} for step in self.write.sign_in or self.made_by.sign_in] or told["sign_in"]
-        told["secrets"] |= self.customer.told(told["sign_in"])["secrets"]
-        return self.customer.for_each(told, sessions, at_once or _AT_ONCE, look=not at_once)
+        A session's first response is discarded: it may have a flash message that names the record, stored or not.
+        """
+        steps = [{**step, "closely": with_positions} for step in self.write.read]
+        if self.public or not any("cookies" in session for session in sessions):
+            sessions = [{"values": session["values"]} for session in sessions]
+            self._run_steps(self.write.read, sessions[:1])
+            return self._run_steps(steps, sessions)
+        first_reads = self._run_steps(self.write.read, sessions)
+        if _all_timed_out(first_reads):
+            return first_reads
+        continued = [_with_cookies_from(result, session) for session, result in zip(sessions, first_reads, strict=True)]
+        return self._run_steps(steps, continued)
+
+    def _run_steps(
+        self, steps: Sequence[Step], sessions: Sequence[Session], delete_concurrency: int = 0
+    ) -> list[ActionResult]:
+        """Run the steps once in each session. They are treated as reads unless `delete_concurrency` is given."""
+        read_only = not delete_concurrency
+        if read_only:
+            steps = [{**step, "wait_s": 0} for step in steps]
+        payload = self.customer.told(steps)
+        # What an earlier step of the scenario has kept under the same names belongs to another record.
+        values = {name: value for name, value in payload["session"]["values"].items() if name not in self.kept}
+        payload["session"]["values"] = values
+        if sign_in := self.write.sign_in or self.made_by.sign_in:
+            payload["sign_in"] = [{**step, "id": ""} for step in sign_in]
+        payload["secrets"] |= self.customer.told(payload["sign_in"])["secrets"]
+        return self.customer.for_each(payload, sessions, delete_concurrency or _READ_CONCURRENCY, look=read_only)
+
+
+def _with_cookies_from(result: ActionResult, session: Session) -> Session:
+    """Return a copy of the session with the cookies and headers of the result."""
+    return {**session, "cookies": result.cookies, "headers": result.headers}
 
 
 def stored(writes: Iterable[Mapping[str, Any]]) -> int:
-    """How many of these may be stored."""
-    return sum(one["outcome"] != "fail" for one in writes)
+    """Return how many of these writes may have been stored: all that have not definitely failed."""
+    return sum(write["outcome"] != "fail" for write in writes)
 
 
 def count_outcomes(writes: Iterable[Mapping[str, Any]]) -> tuple[int, int]:
@@ -353,31 +450,45 @@ def not_deleted(writes: Iterable[Mapping[str, Any]], prefix: str) -> str:
     return f"{confirmed} written records could not be deleted; their names begin with {prefix}{doubt}"
 
 
-def _sharing(undo: Sequence[Step]) -> list[Step]:
-    """The pages before its first change serve all records, unless a record is taken from them by its place."""
+def _mark_shared_pages(undo: Sequence[Step]) -> list[Step]:
+    """Return the delete steps with their leading GET requests marked `shared`, to be fetched once for all records.
+
+    Pages are not shared if the record to delete is picked from them by position, rather than by its {id}.
+    """
     pages = list(takewhile(lambda step: step["method"] == "GET" and not step["wait_s"], undo[:-1]))
     keeps = [step["keep"] for step in pages]
-    is_named = "id" in script.used(undo[len(pages) :]) or not {"id", "uuid"}.isdisjoint(placeholders(keeps))
-    by_place = any(not (one["field"] or one["cookie"] or one["header"]) for keep in keeps for one in keep.values())
-    return [{**step, "shared": at < len(pages) and (is_named or not by_place)} for at, step in enumerate(undo)]
+    by_id = "id" in script.used(undo[len(pages) :]) or not {"id", "uuid"}.isdisjoint(placeholders(keeps))
+    selectors = chain.from_iterable(keep.values() for keep in keeps)
+    by_position = any(not (selector["field"] or selector["cookie"] or selector["header"]) for selector in selectors)
+    can_share = by_id or not by_position
+    return [{**step, "shared": index < len(pages) and can_share} for index, step in enumerate(undo)]
 
 
-def _all_hang(ends: Sequence[ActionResult]) -> bool:
-    """Each further look would cost another timeout. A single request proves nothing: it may have met a dying pod."""
-    return len(ends) > 1 and all(map(hangs, ends))
+def _all_timed_out(results: Sequence[ActionResult]) -> bool:
+    """Return whether several requests were sent and none got a response, so that a retry would only time out again.
+
+    A single request proves nothing, because it may have reached a terminating pod.
+    """
+    return len(results) > 1 and all(map(hangs, results))
 
 
 def _explain_failure(headline: str, result: ActionResult, steps: Sequence[Step]) -> Explanation:
     """Explain why the steps that read or remove a record have not worked."""
     if result.no_value:
-        return Explanation(headline, details=[Detail("", f"nothing was kept for {{{result.no_value}}}")])
+        return Explanation(
+            headline, details=[Detail("", f"no response has provided a value for {{{result.no_value}}}")]
+        )
     if result.step < 0:
-        return Explanation(headline, details=[Detail("", "the website asks to sign in")])
+        return Explanation(headline, details=[Detail("", "the website requires a sign-in")])
     return explain_wrong_answer(headline, result, steps)
 
 
-def _unlike(value: Any) -> Any:
-    """A value of the same form that names nothing."""
-    if isinstance(value, str) and not value.isdecimal():
-        return re.sub(r"\d+", lambda one: "9" * len(one[0]), value) if re.search(r"[0-8]", value) else value[::-1]
-    return str(_NO_NUMBER) if isinstance(value, str) else _NO_NUMBER
+def _nonexistent_key_like(value: Any) -> Any:
+    """Return a value in the same format as the given key that is very unlikely to identify any record."""
+    if not isinstance(value, str):
+        return _UNUSED_NUMBER
+    if value.isdecimal():
+        return str(_UNUSED_NUMBER)
+    if re.search(r"[0-8]", value):
+        return re.sub(r"\d", "9", value)
+    return value[::-1]

@@ -1,4 +1,4 @@
-"""Finds, without a cluster, the steps of a scenario whose actions could not be done as they are written."""
+"""Validates the journey steps of a scenario without a cluster."""
 
 from __future__ import annotations
 
@@ -12,62 +12,94 @@ from holdfast.journeys.customer import Shared, lacking
 from holdfast.journeys.script import Names, Script, Step
 from holdfast.profiles import Profile
 
-_OF_THE_WEBSITE = re.compile(r"\bthe website\b|^a (new version|version with .*) is released$")
+_TARGETS_FIRST_WEBSITE = re.compile(r"\bthe website\b|^a (new version|version with .*) is released$")
 
 
 def mistakes(profile: Profile, steps: Iterable[tuple[Any, Any]]) -> Iterator[str]:
-    """A line for each; `steps` are behave's, each with its match."""
-    shared, own = set[str](), dict[str, set[str]]()
+    """Yield an error message for each problem in a scenario's journey steps, such as a placeholder without a value.
+
+    `steps` holds pairs of a behave step and its match.
+    """
+    shared_names: set[str] = set()
+    names_by_customer: dict[str, set[str]] = {}
     for step, match in steps:
-        told = {one.name: one.value for one in match.arguments}
-        name = step_text.name_of(told["who"])
+        arguments = {argument.name: argument.value for argument in match.arguments}
+        customer = step_text.name_of(arguments["who"])
         try:
-            site, said = step_text.understood(profile, told["action"])
-            actions = profile.web[site].actions
-            made = step_text.filled(
-                Script(actions, Names(Shared().name)), said, step_text.rows_of(step.table, actions, said), name
-            )
-            if "limit" in told:
-                step_text.refuse_waiting(made)
-            script.places(made.steps)
-        except Unknown as wrong:
-            yield f"{step.location}: {wrong}."
+            site_name, calls = step_text.understood(profile, arguments["action"])
+            actions = profile.web[site_name].actions
+            rows = step_text.rows_of(step.table, actions, calls)
+            journey = step_text.filled(Script(actions, Names(Shared().name)), calls, rows, customer)
+            if "limit" in arguments:
+                step_text.refuse_waiting(journey)
+            script.places(journey.steps)
+        except Unknown as error:
+            yield f"{step.location}: {error}."
             continue
-        # What the traffic keeps is of one attempt.
-        ours, mine = (set(one) if _is_traffic(step) else one for one in (shared, own.setdefault(name, set())))
-        for one in made.steps:
-            lacks = list(_lacking([one], ours | mine))
-            ours |= {*dict(one["values"]), *(("id", "uuid") if one["id"] else ())}
-            (mine if one["signs_in"] else ours).update(one["keep"])
-            for write in (made.writes[number] for number in one["confirms"]):
-                lacks += [*_lacking(write.read, ours | mine), *_lacking(write.undo, ours | mine)]
-            yield from (f"{step.location}: {lacking(*lack, actions)}." for lack in dict.fromkeys(lacks))
+        shared = shared_names
+        private = names_by_customer.setdefault(customer, set())
+        if _is_traffic(step):  # the values that traffic keeps last for one attempt, so later steps cannot use them
+            shared, private = set(shared), set(private)
+        for action_text, name in _trace_placeholders(journey, shared, private):
+            yield f"{step.location}: {lacking(action_text, name, actions)}."
 
 
-def misaimed(profile: Profile, steps: Sequence[tuple[Any, Any]], others: Iterable[Any]) -> Iterator[str]:
-    """A line for each of the `others` that would break the first website while the traffic goes to another."""
-    texts = [one.value for step, match in steps if _is_traffic(step) for one in match.arguments if one.name == "action"]
+def _trace_placeholders(journey: Script, shared: set[str], private: set[str]) -> Iterator[tuple[str, str]]:
+    """Walk through a script, and yield (action text, placeholder name) for each placeholder used before it is set.
+
+    The names that the script sets are added to `shared`, or to the customer's `private` set if a sign-in sets them.
+    """
+    for step in journey.steps:
+        missing = list(_missing_placeholders([step], shared | private))
+        shared.update(name for name, _ in step["values"])
+        if step["id"]:
+            shared.update(("id", "uuid"))
+        if step["signs_in"]:
+            private.update(step["keep"])
+        else:
+            shared.update(step["keep"])
+        for number in step["confirms"]:
+            write = journey.writes[number]
+            missing.extend(_missing_placeholders(write.read, shared | private))
+            missing.extend(_missing_placeholders(write.undo, shared | private))
+        yield from dict.fromkeys(missing)
+
+
+def misaimed(profile: Profile, steps: Sequence[tuple[Any, Any]], other_steps: Iterable[Any]) -> Iterator[str]:
+    """Yield an error message for each When step that would break the first website while traffic goes to another.
+
+    `steps` holds the scenario's journey steps, each paired with its behave match.
+    """
+    traffic_texts: list[str] = []
+    for step, match in steps:
+        if _is_traffic(step):
+            traffic_texts.extend(argument.value for argument in match.arguments if argument.name == "action")
     try:
-        site = step_text.understood(profile, texts[0])[0] if texts else ""
-    except Unknown:  # one of the `mistakes`
+        site_name = step_text.understood(profile, traffic_texts[0])[0] if traffic_texts else ""
+    except Unknown:  # `mistakes` reports this
         return
-    served = profile.web[site].workloads if site else ()
-    if not (served and profile.site.workloads) or set(served) & set(profile.site.workloads):
+    workloads = profile.web[site_name].workloads if site_name else ()
+    if not (workloads and profile.site.workloads) or set(workloads) & set(profile.site.workloads):
         return
-    for step in others:
-        if step.step_type == "when" and _OF_THE_WEBSITE.search(step.name):
+    first_site = next(iter(profile.web))
+    for step in other_steps:
+        if step.step_type == "when" and _TARGETS_FIRST_WEBSITE.search(step.name):
             yield (
-                f'{step.location}: "{step.name}" means the first website, "{next(iter(profile.web))}", but the '
-                f'customers use "{site}". Put that first under `web`, or name the workload, as in "the {served[-1]}".'
+                f'{step.location}: "{step.name}" means the first website, "{first_site}", but the customers use '
+                f'"{site_name}". Put that first under `web`, or name the workload, as in "the {workloads[-1]}".'
             )
 
 
 def _is_traffic(step: Any) -> bool:
+    """Return whether a Gherkin step repeats its actions as background traffic."""
     return bool(step.name.startswith("again and again "))
 
 
-def _lacking(steps: Sequence[Step], known: set[str]) -> Iterator[tuple[str, str]]:
-    """The sentence and the name of each value that these steps need and would not have."""
-    for number, one in enumerate(steps):
-        yield from ((one["sentence"], name) for name in script.needed(steps[: number + 1]) if name not in known)
-        known = known | set(script.needed(steps[: number + 1]))
+def _missing_placeholders(steps: Sequence[Step], available: set[str]) -> Iterator[tuple[str, str]]:
+    """Yield (action text, placeholder name) for each value that the steps need and that is not `available`."""
+    for index, step in enumerate(steps):
+        needed = list(script.needed(steps[: index + 1]))
+        for name in needed:
+            if name not in available:
+                yield step["sentence"], name
+        available = available | set(needed)

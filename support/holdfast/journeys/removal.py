@@ -1,4 +1,8 @@
-"""Removes only records that are known to be the scenario's own: the key of a lost one may be given to another."""
+"""Deletes test records, but only those that are known to belong to the scenario.
+
+A failover can roll back order 1042, and the database can then give that key to a real customer's order. So before
+holdfast deletes by a server-assigned key, it checks that the record is still the one that it wrote.
+"""
 
 from __future__ import annotations
 
@@ -21,14 +25,14 @@ from holdfast.observer.leftovers import Share
 
 @dataclass(eq=False, slots=True)
 class Written:
-    """One write that was sent. Times are on the suite's clock."""
+    """One write that was sent, and what is known about its record. Times are on holdfast's clock."""
 
-    write: Mapping[str, Any]  # as the agent has noted it
-    at: float  # when it began, at the earliest
-    shown: float = -inf  # when the reading action last found it
-    lost: bool = False  # whether a verdict has called it so
-    may_be_hidden: bool = False  # whether it can be stored and not be shown, as a job without a result
-    undone: bool = False  # whether a step of the scenario has removed it
+    write: Mapping[str, Any]  # its outcome and session, as the observer reports them
+    at: float  # the earliest time at which it may have started
+    shown: float = -inf  # when the read-back action last found it
+    lost: bool = False  # whether a verdict has declared it lost
+    may_be_hidden: bool = False  # whether it can be stored but invisible, like a job that has no result yet
+    undone: bool = False  # whether a step of the scenario has deleted it
 
     @property
     def session(self) -> Session:
@@ -37,73 +41,113 @@ class Written:
 
 @dataclass(slots=True)
 class Removal:
-    """Of the records of one write. One that a fault may have lost is removed only if it is shown with its {id}."""
+    """Deletes the records of one action. If a fault may have lost a record, its {id} is verified first."""
 
     records: Records
     writes: Sequence[Written]
     share: Share
-    _keys: dict[Written, str] = field(default_factory=dict)  # of those whose key another record may get
-    _paged: bool = False  # whether the reading action may show only one page of a list
+    _reusable_keys: dict[Written, str] = field(default_factory=dict)  # only the keys that another record could get
+    _may_be_paginated: bool = False  # whether the read-back action may show only one page of a list
 
     def run(self) -> list[str]:
-        """Returns a caveat for what it leaves. Raises Unknown when a record cannot be read or removed."""
+        """Delete the records that are safe to delete, and return warnings about the others for the report.
+
+        Raises Unknown if a record cannot be read or deleted.
+        """
         keys = Keys(self.records)
-        sent = (one for one in self.writes if one.write["outcome"] != "fail")
-        self._keys = {one: key for one in sent if (key := keys.of(one.session))}
-        until = max(exposed_until(self.records.customer.system), self._went_back()) if self._keys else -inf
-        missing = self._missing(list(self._keys), until)
-        if losses := [one.at for one in missing if not (self._paged or one.may_be_hidden or one.undone)]:
-            until = max(until, *losses)
-            missing |= self._missing([one for one in self._keys if one not in missing], until)
-        doubted = [one for one in self._keys if one.at <= until and (one in missing or one.lost or not self._tells)]
-        gone = {one for one in self._keys if one.lost or (one in missing and one.undone)}
-        spared = {*doubted, *gone}
-        own = [one for one in self.writes if one not in spared]
-        removed = {self._name(one) for one in own if one in self._keys}
-        left = [one for one in doubted if one not in gone and self._name(one) not in removed]
-        unnamed = self.records.remove([one.write for one in own], self.share, len(left))
-        if self.records.trial and self.records.is_list and self._tells:
-            left = self._page_by_page(left, unnamed)
-        absent = {one for one in left if one in missing and self.records.trial and not self._paged}
-        lost = sum(one.lost for one in gone)
-        return [*self._caveats(len(absent) + lost, [one for one in left if one not in absent])]
+        self._reusable_keys = {}
+        for written in self.writes:
+            if written.write["outcome"] != "fail" and (key := keys.of(written.session)):
+                self._reusable_keys[written] = key
+        missing, at_risk_until = self._assess_data_loss()
+
+        unverified = []
+        for written in self._reusable_keys:
+            if written.at <= at_risk_until and (written in missing or written.lost or not self._can_verify_ownership):
+                unverified.append(written)
+        gone = {written for written in self._reusable_keys if written.lost or (written in missing and written.undone)}
+        skipped = {*unverified, *gone}
+        deletable = [written for written in self.writes if written not in skipped]
+        deleted_identities = {self._record_identity(written) for written in deletable if written in self._reusable_keys}
+        remaining = [
+            written
+            for written in unverified
+            if written not in gone and self._record_identity(written) not in deleted_identities
+        ]
+
+        without_key = self.records.remove([written.write for written in deletable], self.share, len(remaining))
+        if self.records.trial and self.records.is_list and self._can_verify_ownership:
+            remaining = self._remove_page_by_page(remaining, without_key)
+
+        absent: set[Written] = set()
+        if self.records.trial and not self._may_be_paginated:
+            absent = missing.intersection(remaining)
+        lost_count = sum(written.lost for written in gone)
+        return list(
+            self._caveats(len(absent) + lost_count, [written for written in remaining if written not in absent])
+        )
+
+    def _assess_data_loss(self) -> tuple[set[Written], float]:
+        """Return the writes whose records are missing, and the time up to which any write may have been lost."""
+        at_risk_until = -inf
+        if self._reusable_keys:
+            at_risk_until = max(exposed_until(self.records.customer.system), self._last_known_loss())
+        missing = self._find_missing(list(self._reusable_keys), at_risk_until)
+        loss_times = [
+            written.at for written in missing if not (self._may_be_paginated or written.may_be_hidden or written.undone)
+        ]
+        if loss_times:
+            at_risk_until = max(at_risk_until, *loss_times)
+            missing |= self._find_missing(
+                [written for written in self._reusable_keys if written not in missing], at_risk_until
+            )
+        return missing, at_risk_until
 
     @property
-    def _tells(self) -> bool:
-        """Whether a record that the reading action finds is the one that was written."""
+    def _can_verify_ownership(self) -> bool:
+        """Whether the read-back action can distinguish holdfast's record from another record with the same key."""
         records = self.records
-        return records.once > records.never or asks_by_id(records) if records.trial else bool(records.write.read)
+        if not records.trial:
+            return bool(records.write.read)
+        return records.once > records.never or asks_by_id(records)
 
-    def _name(self, one: Written) -> str:
-        return repr([self._keys[one], one.session.get("cookies")])
+    def _record_identity(self, written: Written) -> str:
+        """Return a string that is equal for two writes if they have the same key and the same session cookies."""
+        return repr([self._reusable_keys[written], written.session.get("cookies")])
 
-    def _went_back(self) -> float:
-        """Until when writes are known to have been lost, by a verdict or by a key that was given twice."""
-        seen, until = set[str](), -inf
-        for one in sorted(self._keys, key=lambda one: one.at):
-            until = one.at if one.lost else max(until, nextafter(one.at, -inf)) if self._name(one) in seen else until
-            seen.add(self._name(one))
-        return until
+    def _last_known_loss(self) -> float:
+        """Return the latest time of proven data loss, or -inf. The proof is a verdict, or a key assigned twice."""
+        identities: set[str] = set()
+        last_loss = -inf
+        for written in sorted(self._reusable_keys, key=lambda written: written.at):
+            identity = self._record_identity(written)
+            if written.lost:
+                last_loss = written.at
+            elif identity in identities:
+                last_loss = max(last_loss, nextafter(written.at, -inf))
+            identities.add(identity)
+        return last_loss
 
-    def _missing(self, writes: Sequence[Written], until: float) -> set[Written]:
-        """Return the writes that the website does not show in time. A fault may have lost those up to `until`.
+    def _find_missing(self, writes: Sequence[Written], at_risk_until: float) -> set[Written]:
+        """Return the writes whose records do not become visible on the website in time.
 
-        A record is read only if the answer would matter.
+        A fault may have lost the writes up to `at_risk_until`. Later ones are read only if their absence would prove a
+        loss.
         """
         records = self.records
         if not records.write.read:
             return set()
         absence_proves_loss = bool(records.trial) or (asks_by_id(records) and not records.is_list)
-        stale_until = min(until, SYSTEM_CLOCK.now())
+        stale_until = min(at_risk_until, SYSTEM_CLOCK.now())
         unverified = [write for write in writes if not write.lost and write.shown <= stale_until]
         missing = []
         for write in unverified:
-            if write.at <= until or (absence_proves_loss and not write.may_be_hidden):
+            if write.at <= at_risk_until or (absence_proves_loss and not write.may_be_hidden):
                 missing.append(write)
 
         def count_missing(_: Deadline) -> int:
             nonlocal missing
-            still_missing = self._unshown(missing)
+            still_missing = self._find_invisible(missing)
             for write in set(missing).difference(still_missing):
                 write.shown = inf
             missing = still_missing
@@ -114,58 +158,71 @@ class Removal:
         )
         try:
             if missing and records.trial and records.is_list:
-                by_age = sorted(self._keys, key=lambda write: write.at)
-                if self._unshown([by_age[0], by_age[-1]]):
-                    self._paged = True
-                if self._paged:
-                    missing = [write for write in missing if write.at <= until]
+                by_age = sorted(self._reusable_keys, key=lambda write: write.at)
+                if self._find_invisible([by_age[0], by_age[-1]]):
+                    self._may_be_paginated = True
+                if self._may_be_paginated:
+                    missing = [write for write in missing if write.at <= at_risk_until]
             any_missing = bool(missing) and count_missing(Deadline(0)) > 0
-            if any_missing and absence_proves_loss and not (self._paged or interrupts.is_stopping()):
+            if any_missing and absence_proves_loss and not (self._may_be_paginated or interrupts.is_stopping()):
                 with contextlib.suppress(Broken):
                     eventually(count_missing, none_missing, records.shown_s, "Records are missing")
         except Unknown as error:
-            # Without a trial, the reading action has never been seen to work.
-            if not records.trial and all(write.at > until for write in unverified):
+            # Without a trial, there is no evidence that the read-back action works at all.
+            if not records.trial and all(write.at > at_risk_until for write in unverified):
                 return set()
             headline = not_deleted((written.write for written in self.writes), records.customer.shared.prefix)
-            reason = error.explanation.prefixed("Their keys may name other records by now, and ")
+            reason = error.explanation.prefixed("Their keys may now belong to other records, and ")
             raise Unknown(reason.under(headline)) from error
         return set(missing)
 
-    def _unshown(self, some: Sequence[Written]) -> list[Written]:
+    def _find_invisible(self, writes: Sequence[Written]) -> list[Written]:
+        """Read the records back, and return the writes whose records the website does not show right now."""
         if not self.records.trial:
-            return [one for one in some if not self.records.is_own(one.session)]
-        found = self.records.found([one.session for one in some])
-        return [one for one, (times, _) in zip(some, found, strict=True) if not times]
+            return [written for written in writes if not self.records.is_own(written.session)]
+        results = self.records.found([written.session for written in writes])
+        return [written for written, (count, _) in zip(writes, results, strict=True) if not count]
 
-    def _page_by_page(self, left: list[Written], others: int) -> list[Written]:
-        """Removing what a page shows makes room on it, most likely for the oldest or the newest of the rest."""
-        left, page = sorted(left, key=lambda one: one.at), len(left)
-        while left:
-            asked = left if len(left) <= 2 * page else [*left[:page], *left[-page:]]
-            shown = set(asked).difference(self._unshown(asked))
-            if not shown and asked is left:
+    def _remove_page_by_page(self, remaining: list[Written], other_leftovers: int) -> list[Written]:
+        """Delete the records that a paginated list shows, until it shows no more. Return those that never appeared.
+
+        Each round makes room on the page, most likely for the oldest or newest of the rest, so those are checked first.
+        """
+        remaining = sorted(remaining, key=lambda written: written.at)
+        window = len(remaining)
+        while remaining:
+            check_all = len(remaining) <= 2 * window
+            candidates = remaining if check_all else [*remaining[:window], *remaining[-window:]]
+            visible = set(candidates).difference(self._find_invisible(candidates))
+            if visible:
+                self._may_be_paginated = True
+            elif check_all:
                 break
-            left = [one for one in left if one not in shown]
-            self._paged |= bool(shown)
-            self.records.remove([one.write for one in asked if one in shown], self.share, others + len(left))
-            page = 2 * len(shown) or len(left)
-        return left
+            remaining = [written for written in remaining if written not in visible]
+            deletable = [written.write for written in candidates if written in visible]
+            self.records.remove(deletable, self.share, other_leftovers + len(remaining))
+            window = 2 * len(visible) if visible else len(remaining)
+        return remaining
 
-    def _caveats(self, missing: int, unknown: Sequence[Written]) -> Iterator[str]:
-        if missing:
-            yield f"{missing} missing records were not deleted: other records may have their keys by now."
-        if unknown:
-            keys = " to ".join(dict.fromkeys(self._keys[one] for one in (unknown[0], unknown[-1])))
+    def _caveats(self, missing_count: int, unverified: Sequence[Written]) -> Iterator[str]:
+        """Yield the report's warnings about records that were skipped because they are missing or unverified."""
+        if missing_count:
+            yield f"Clean-up skipped {missing_count} missing records: their keys may now belong to other records."
+        if unverified:
+            first_key, last_key = self._reusable_keys[unverified[0]], self._reusable_keys[unverified[-1]]
+            key_range = first_key if first_key == last_key else f"{first_key} to {last_key}"
             yield (
-                f'{len(unknown)} records of "{self.records.write.sentence}" were not deleted: if one was lost, '
-                f"somebody else's may have its key by now ({keys}). {self._remedy()}"
+                f'{len(unverified)} records of "{self.records.write.sentence}" were not deleted: if any were lost, '
+                f"their keys ({key_range}) may now belong to other users' records. {self._remedy()}"
             )
 
     def _remedy(self) -> str:
+        """Return advice on how to change the profile so that holdfast can recognise its records before
+        deleting them.
+        """
         write = self.records.write
         if is_short_form(self.records.customer, write):
-            return "Put {id} into `write.body`, and name a `write.read` that shows it."
+            return "Put {id} into `write.body`, and set `write.read` to a path whose response contains it."
         if not write.read:
             return "Send {id} in that action, and give it a `confirmed_by` that searches for {id}."
         return f'Send {{id}} in that action, and let "{write.read[-1]["sentence"]}" search for {{id}}.'

@@ -1,4 +1,7 @@
-"""A journey as traffic: begun again and again by the observer, with a ledger of what its writes had confirmed."""
+"""Runs a journey as traffic: the observer repeats it at a fixed rate, and a ledger tracks its writes.
+
+A script can have several actions that write. `write_index` is the position of one of them in `Script.writes`.
+"""
 
 from __future__ import annotations
 
@@ -33,39 +36,42 @@ from holdfast.verdicts.ledger import StoredRow, name_of
 
 WRITES = "writes"  # the name of the probe
 RATE = 10.0  # journeys per second
-_MOST_REQUESTS = 100.0  # per second: what they write is read back and removed one by one
-_ENTRANCE_RATE = 5.0  # journeys per second at each ingress address
-_WHO = [("customer", "customer")]
-_SAMPLE = 300  # attempts from a release on, as long as none fails: half a minute of steady ones
-_FOR_PROOF = 3  # attempts that `demand_proof` may make for one write, with those that are refused
-_SPARE = 100  # attempts that a sample leaves of the limit: more are made until the traffic has stopped
-_TRAVEL_S, _LONGEST_S = 2.0, 25.0  # of one attempt: beside its timeouts; and at most, as the traffic ends within 30 s
-_ORPHANED_S = 45.0  # for which traffic outlives a killed run, once the janitor watches that run
-_FORGOTTEN = "the observer has lost their sessions, as it does when it is restarted"
-_STORED = "stored"  # in the place of a checksum: the reading action's expectations say whether a record is right
+_MAX_REQUEST_RATE = 100.0  # per second; limited because each record must be read back and deleted individually
+_INGRESS_RATE = 5.0  # journeys per second at each ingress address
+_DEFAULT_CUSTOMER = [("customer", "customer")]
+_MIN_RELEASE_SAMPLE = 300  # attempts to observe from the start of a rollout if none fails: 30 s at the default rate
+_PAGINATION_CHECK_ATTEMPTS = 3  # attempts that `demand_proof` may make per writing action, including rejected ones
+_RESERVED_ATTEMPTS = 100  # a sample stays this far below the limit, because attempts continue until the traffic stops
+_ATTEMPT_MARGIN_S = 2.0  # added to the timeouts of one attempt
+_MAX_ATTEMPT_S = 25.0  # the traffic must be able to stop within 30 s
+_ORPHANED_S = 45.0  # how long traffic continues after its run is killed, if the janitor watches that run
+_SESSIONS_LOST = "the observer lost the session data that identifies them, probably because it restarted"
+_STORED = "stored"  # stands in for a checksum: the read-back action's expectations decide if a record is correct
 
 
 @dataclass(slots=True)
 class Journeys(Traffic):
-    """Customers who do the same actions again and again."""
+    """Running traffic in which simulated customers repeat the same actions."""
 
     customer: Customer | None = None
     probe: JourneyProbe | None = None
-    records: Mapping[int, Records] = field(default_factory=dict)  # by the number of the write, if it can be read
-    trials: list[ActionResult] = field(default_factory=list)  # attempts that the suite has made itself
-    allowed: int = 0  # attempts at which the observer ends a run; 0: any number, since it writes nothing
-    gone: set[str] = field(default_factory=set)  # the writes that a verdict has called lost
-    finished: Callable[[], Collection[str]] | None = None  # of jobs: each {id} whose result was seen
-    _shown: dict[tuple[int, str], float] = field(default_factory=dict)  # by number and {id}: when it was read back
-    _lists: dict[int, Unknown | None] = field(default_factory=dict)  # by write: why its list proves no loss
+    records: Mapping[int, Records] = field(default_factory=dict)  # by write index, if there is a read-back action
+    trials: list[ActionResult] = field(default_factory=list)  # attempts made outside the probe's schedule
+    allowed: int = 0  # the observer stops after this many attempts; 0 (no limit) if the journey writes nothing
+    gone: set[str] = field(default_factory=set)  # the ledger names of the writes that a verdict has declared lost
+    finished: Callable[[], Collection[str]] | None = None  # for background jobs: returns the {id} of each finished job
+    _read_back_at: dict[tuple[int, str], float] = field(default_factory=dict)  # by write index and {id}
+    _pagination_errors: dict[int, Unknown | None] = field(default_factory=dict)  # cached by write index
 
     @property
     def shown_s(self) -> float:
-        """Seconds until everything that was confirmed must be visible."""
-        return max([SHOWN_S, *(one.shown_s for one in self.records.values())])
+        """The number of seconds within which all confirmed records must become visible."""
+        return max([SHOWN_S, *(records.shown_s for records in self.records.values())])
 
     def estimate(self, since: float) -> tuple[int, int]:
-        """Estimate how many attempts were made since then, and how many there will be if the run is killed now."""
+        """Estimate the number of attempts since the start time `since`, as (so far, final total if holdfast is killed
+        now).
+        """
         assert self.customer is not None
         assert self.probe is not None
         runs = self.running_probes.own_runs
@@ -79,98 +85,135 @@ class Journeys(Traffic):
         return int(min(limit, so_far)), int(min(limit, so_far + self.probe.rate * remaining_s))
 
     def largest_sample(self, made: int) -> int:
-        """As that of pages, as far as `most_journeys` allows."""
-        left = self.allowed - self.run.journal.count_without(OUTSIDE) - len(self.run.journal.throttled) - _SPARE
-        return min(IN_RELEASE, made + max(0, left)) if self.allowed else IN_RELEASE
+        """Return the most attempts that a rollout can be observed for, including the `made` ones so far.
 
-    def writes(self, number: int) -> list[tuple[Attempt, dict[str, Any]]]:
-        """Each attempt that has sent this write, as the ledger knows it, and what the agent has noted of it."""
-        found = []
-        for one, write in self._noted(number):
+        This is the usual sample size, reduced if it would exceed the profile's `most_journeys`.
+        """
+        remaining = (
+            self.allowed
+            - self.run.journal.count_without(OUTSIDE)
+            - len(self.run.journal.throttled)
+            - _RESERVED_ATTEMPTS
+        )
+        return min(IN_RELEASE, made + max(0, remaining)) if self.allowed else IN_RELEASE
+
+    def writes(self, write_index: int) -> list[tuple[Attempt, dict[str, Any]]]:
+        """Return (ledger entry, outcome and session) for each time that the traffic has sent this writing action."""
+        entries = []
+        for attempt, write in self._attempts_with_details(write_index):
             if write:
-                client = f"{one.probe}-{number + 1}" if number else one.probe
-                found.append((replace(one, probe=client, outcome=write["outcome"], checksum=_STORED, facts={}), write))
-        return found
+                probe_name = f"{attempt.probe}-{write_index + 1}" if write_index else attempt.probe
+                entry = replace(attempt, probe=probe_name, outcome=write["outcome"], checksum=_STORED, facts={})
+                entries.append((entry, write))
+        return entries
 
-    def forgotten(self, number: int) -> int:
-        """How many of these writes may be stored, but cannot be found: their sessions were not fetched in time."""
-        return sum(not write and one.facts[str(number)] != "fail" for one, write in self._noted(number))
+    def forgotten(self, write_index: int) -> int:
+        """Count the records that may be stored but cannot be looked up, because the observer lost their sessions."""
+        return sum(
+            not write and attempt.facts[str(write_index)] != "fail"
+            for attempt, write in self._attempts_with_details(write_index)
+        )
 
-    def _noted(self, number: int) -> Iterator[tuple[Attempt, dict[str, Any]]]:
-        """Yield each attempt that has sent this write, with the agent's private note of it, which may be empty."""
+    def _attempts_with_details(self, write_index: int) -> Iterator[tuple[Attempt, dict[str, Any]]]:
+        """Yield each attempt that has sent this write, with its outcome and session, or {} if those were lost."""
         extra_facts_by_probe = {}
         for run in self.running_probes.extra_runs:
             for probe_name in run.journal.rates:
                 extra_facts_by_probe[probe_name] = run.private
-        key = str(number)
+        key = str(write_index)
         for attempt in self.attempts(self.leading, *extra_facts_by_probe):
             private_facts = extra_facts_by_probe.get(attempt.probe, self.run.private)
             if key in attempt.facts and private_facts:
                 yield attempt, private_facts.of(attempt).get(key, {})
 
     def ids_of(self, names: Sequence[str]) -> str:
-        """The {id} of each write that the ledger calls so."""
-        writes = (pair for number in self.records for pair in self.writes(number))
-        ids = {f"{one.probe}-{one.seq:06d}": write["session"]["values"].get("id") for one, write in writes}
-        return ", ".join(str(ids[name]) for name in names)
+        """Translate ledger names, such as writes-000042, into a comma-separated list of their records' {id} values."""
+        ids = {}
+        for write_index in self.records:
+            for attempt, write in self.writes(write_index):
+                ids[f"{attempt.probe}-{attempt.seq:06d}"] = _record_id(write["session"])
+        return ", ".join(ids[name] for name in names)
 
     def to_be_listed(self) -> list[Attempt]:
-        return [attempt for number in self.records for attempt, _ in self.writes(number)]
+        """Return the ledger entries of all writes that have a read-back action."""
+        attempts: list[Attempt] = []
+        for write_index in self.records:
+            attempts.extend(attempt for attempt, _ in self.writes(write_index))
+        return attempts
 
     def listed(self) -> list[StoredRow] | None:
-        """The writes, as the website shows them. Raises Unknown when some cannot be looked for."""
+        """Read all writes back from the website, and return a row for each stored record.
+
+        Return None if the journey has no read-back action. Raises Unknown if some records cannot be looked up.
+        """
         if not self.records:
             return None
         if forgotten := sum(map(self.forgotten, self.records)):
-            raise Unknown(f"{forgotten} written records cannot be looked for: {_FORGOTTEN}")
-        confirmed = [one for number in self.records for one in self._confirmed(number)]
-        fault = min(self.run.marks.values(), default=inf)
-        overwritten = {(one.probe, one.seq) for one in proof.overwritten(confirmed, fault)}
-        return [row for number in self.records for row in self._rows(number) if row.key not in overwritten]
+            raise Unknown(f"{forgotten} written records cannot be read back: {_SESSIONS_LOST}")
+        confirmed: list[proof.Confirmed] = []
+        for write_index in self.records:
+            confirmed.extend(self._confirmed_writes(write_index))
+        fault_at = min(self.run.marks.values(), default=inf)
+        overwritten = {(attempt.probe, attempt.seq) for attempt in proof.overwritten(confirmed, fault_at)}
+        rows: list[StoredRow] = []
+        for write_index in self.records:
+            rows.extend(row for row in self._read_back_rows(write_index) if row.key not in overwritten)
+        return rows
 
     def demand_proof(self, missing: Collection[str]) -> None:
-        """Raises Unknown when these writes may be missing only from one page of a list. It may write one more."""
+        """Raise Unknown if pagination, rather than data loss, could explain the missing writes.
+
+        The check may write one extra record.
+        """
         names = set(missing)
-        for number, records in self.records.items():
-            writes = self._confirmed(number) if records.is_list else []
-            if not any(one.name in names for one in writes):
+        for write_index, records in self.records.items():
+            writes = self._confirmed_writes(write_index) if records.is_list else []
+            if not any(write.name in names for write in writes):
                 continue
-            if number not in self._lists:
-                write_one = partial(self._write_one, number)
-                self._lists[number] = proof.doubt_about_list(records, [one.session for one in writes], write_one)
-            if doubt := self._lists[number]:
-                raise doubt
+            if write_index not in self._pagination_errors:
+                write_record = partial(self._write_extra_record, write_index)
+                self._pagination_errors[write_index] = proof.doubt_about_list(
+                    records, [write.session for write in writes], write_record
+                )
+            if error := self._pagination_errors[write_index]:
+                raise error
 
-    def sent(self, number: int) -> Iterator[Written]:
-        """Each write of this number, with what the ledger knows of it."""
+    def sent(self, write_index: int) -> Iterator[Written]:
+        """Yield each write that the traffic has sent for this action, with what clean-up needs to know about it."""
         finished = self.finished() if self.finished else None
-        for attempt, write in self.writes(number):
-            name, begun = _id(write["session"]), self.run.to_suite_time(attempt.start)
+        for attempt, write in self.writes(write_index):
+            record_id, started_at = _record_id(write["session"]), self.run.to_suite_time(attempt.start)
             lost = name_of(attempt.probe, attempt.seq) in self.gone
-            hidden = not attempt.ok or (finished is not None and name not in finished)
-            yield Written(write, begun, self._shown.get((number, name), -inf), lost, hidden)
+            hidden = not attempt.ok or (finished is not None and record_id not in finished)
+            yield Written(write, started_at, self._read_back_at.get((write_index, record_id), -inf), lost, hidden)
 
-    def _write_one(self, number: int) -> Session | None:
-        customer, steps = self.records[number].customer, self.records[number].made_by.steps
-        done = customer.perform(steps, f"test{number:02d}")
-        if done.signed_out and not stored(done.writes.values()):  # `for_each` signs in again
-            told = customer.told(_named(steps, f"anew{number:02d}"))
-            (done,) = customer.for_each(told, [{"values": {}}], 1, look=False)
-        self.trials.append(done)
-        write = done.writes.get(str(number))
+    def _write_extra_record(self, write_index: int) -> Session | None:
+        """Run the journey once more. Return the session of the given write, or None if it was not confirmed."""
+        customer, steps = self.records[write_index].customer, self.records[write_index].made_by.steps
+        result = customer.perform(steps, f"test{write_index:02d}")
+        if result.signed_out and not stored(result.writes.values()):  # `for_each` signs in again
+            payload = customer.told(_with_attempt_label(steps, f"anew{write_index:02d}"))
+            (result,) = customer.for_each(payload, [{"values": {}}], 1, look=False)
+        self.trials.append(result)
+        write = result.writes.get(str(write_index))
         return write["session"] if write and write["outcome"] == "ok" else None
 
-    def _confirmed(self, number: int) -> list[proof.Confirmed]:
-        writes = (pair for pair in self.writes(number) if pair[0].outcome == "ok")
-        return [proof.Confirmed(self.records[number], attempt, write["session"]) for attempt, write in writes]
+    def _confirmed_writes(self, write_index: int) -> list[proof.Confirmed]:
+        """Return the writes of this action that the website has confirmed."""
+        return [
+            proof.Confirmed(self.records[write_index], attempt, write["session"])
+            for attempt, write in self.writes(write_index)
+            if attempt.outcome == "ok"
+        ]
 
-    def _rows(self, number: int) -> Iterator[StoredRow]:
-        writes, begun = self.writes(number), SYSTEM_CLOCK.now()
-        found = self.records[number].found([write["session"] for _, write in writes])
-        for (attempt, write), (times, right) in zip(writes, found, strict=True):
-            self._shown[number, _id(write["session"])] = begun if times else -inf
-            checksum = _STORED if right or times > 1 or write["outcome"] != "ok" else "otherwise"
-            yield from [StoredRow(attempt.probe, attempt.seq, checksum)] * times
+    def _read_back_rows(self, write_index: int) -> Iterator[StoredRow]:
+        """Read this action's records back, and yield a row for each stored copy: none if lost, two if duplicated."""
+        writes, started_at = self.writes(write_index), SYSTEM_CLOCK.now()
+        results = self.records[write_index].found([write["session"] for _, write in writes])
+        for (attempt, write), (count, is_correct) in zip(writes, results, strict=True):
+            self._read_back_at[write_index, _record_id(write["session"])] = started_at if count else -inf
+            checksum = _STORED if is_correct or count > 1 or write["outcome"] != "ok" else "otherwise"
+            yield from [StoredRow(attempt.probe, attempt.seq, checksum)] * count
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
         """Repeat the journey at each of these ingress addresses too."""
@@ -178,24 +221,27 @@ class Journeys(Traffic):
         assert self.probe is not None
         journey = self.probe.journey
         scheme = journey["site"]["base"].partition(":")[0]
-        rate = min(self.probe.rate, _ENTRANCE_RATE)
+        rate = min(self.probe.rate, _INGRESS_RATE)
         probes = []
         for number, (name, address) in enumerate(entrances.items()):
             site = journey["site"] | {"base": f"{scheme}://{address}"}
-            at_ingress = {**journey, "site": site, "steps": _named(journey["steps"], f"{SEQ}e{number}")}
+            at_ingress = {**journey, "site": site, "steps": _with_attempt_label(journey["steps"], f"{SEQ}e{number}")}
             probes.append(JourneyProbe(f"{THROUGH}-{name}", rate, self.probe.within, at_ingress))
         if probes:
             plan = ProbePlan(probes, LONGEST_S, yields=True, most=self.allowed)
             self.running_probes.extra_runs.append(self.customer.system.observer.start(plan))
 
 
-def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys:
-    """Try the journey once, then start it. Raises Unknown if it fails, or if a write cannot be read back."""
+def start(customer: Customer, template: Script, title: str, rate: float) -> Journeys:
+    """Run the script once as a trial, then have the observer repeat it `rate` times per second.
+
+    Raises Unknown if the trial fails, or if a write cannot be read back.
+    """
     system = customer.system
-    shares = [system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
+    shares = [system.left_data.expect(leftover_of(customer, write)) for write in template.writes]
     trials: list[ActionResult] = []
     started_at = SYSTEM_CLOCK.now()
-    journey = _with_own_names(customer, made, trials)
+    journey = _choose_id_variant(customer, template, trials)
     trial = trials[-1]
     # The traffic has a copy of the customer, because a later step may sign out, or in to another account.
     repeater = replace(customer, values=dict(customer.values))
@@ -206,27 +252,27 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
     fresh.refuse_one_key(journey.steps)
 
     readable = {}
-    for number, write in enumerate(journey.writes):
+    for write_index, write in enumerate(journey.writes):
         if write.read:
-            before = _try_up_to_write(records[number], number, trial, trials, title)
-            readable[number] = records[number].calibrated(trial.writes[str(number)]["session"], before)
-    for number, calibrated in readable.items():
-        cleanup.records[number] = calibrated
+            before = _try_up_to_write(records[write_index], write_index, trial, trials, title)
+            readable[write_index] = records[write_index].calibrated(trial.writes[str(write_index)]["session"], before)
+    for write_index, calibrated in readable.items():
+        cleanup.records[write_index] = calibrated
 
-    probe = JourneyProbe(WRITES, rate, _within(journey.steps), repeater.told(journey.steps))
+    probe = JourneyProbe(WRITES, rate, _attempt_timeout(journey.steps), repeater.told(journey.steps))
     limit = system.profile.most_journeys
     allowed = 0  # no limit for a journey that changes nothing
     if journey.writes or any(fresh.changes(step) for step in journey.steps):
-        allowed = max(1, limit - len(trials) - _FOR_PROOF * len(readable))
+        allowed = max(1, limit - len(trials) - _PAGINATION_CHECK_ATTEMPTS * len(readable))
     for share in shares:
         share.count = lambda: (1, limit)
     system.left_data.record()
     run = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True, most=allowed))
     spec = TrafficSpec(
         titles={WRITES: title},
-        max_rate=_MOST_REQUESTS / script.requests(journey.steps),
+        max_rate=_MAX_REQUEST_RATE / script.requests(journey.steps),
         target=target_of(system),
-        min_requests_in_release=_SAMPLE,
+        min_requests_in_release=_MIN_RELEASE_SAMPLE,
     )
     traffic = Journeys(
         run,
@@ -248,25 +294,26 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
 
 
 def _require_success(trial: ActionResult, steps: Sequence[script.Step], title: str) -> None:
+    """Raise Unknown if the trial run of a journey has failed."""
     if trial.step >= 0:
         raise Unknown(explain_wrong_answer(f"the journey fails before any fault is injected: {title}", trial, steps))
 
 
 def _try_up_to_write(
-    records: Records, number: int, trial: ActionResult, trials: list[ActionResult], title: str
+    records: Records, write_index: int, trial: ActionResult, trials: list[ActionResult], title: str
 ) -> Session | None:
     """Perform the steps before this write, add the attempt to `trials`, and return its session.
 
     That is needed only if an earlier write has the same {id}, and so could be mistaken for this one. Else return None.
     """
     ids = {int(key): write["session"]["values"].get("id") for key, write in trial.writes.items()}
-    steps = list(takewhile(lambda step: number not in step["writes"], records.made_by.steps))
+    steps = list(takewhile(lambda step: write_index not in step["writes"], records.made_by.steps))
     earlier_ids: list[object] = []
     for step in steps:
         earlier_ids.extend(ids[earlier] for earlier in step["confirms"])
-    if ids[number] not in earlier_ids:
+    if ids[write_index] not in earlier_ids:
         return None
-    result = records.customer.perform(steps, f"part{number:02d}")
+    result = records.customer.perform(steps, f"part{write_index:02d}")
     trials.append(result)
     _require_success(result, steps, title)
     return {"values": result.values, "cookies": result.cookies, "headers": result.headers}
@@ -289,56 +336,68 @@ class _Cleanup:
         So the records are counted before their removal, which may fail or be left out.
         """
         writes = [records.write for records in self.records]
-        for number, write in enumerate(writes):
-            system.clean_up(f'tell what is left of "{write.sentence}"', partial(self._report_forgotten, number))
-        for number, write in enumerate(writes):
+        for write_index, write in enumerate(writes):
+            system.clean_up(
+                f'report leftover records of "{write.sentence}"', partial(self._report_lost_sessions, write_index)
+            )
+        for write_index, write in enumerate(writes):
             if write.undo:
-                system.clean_up(f'remove what "{write.sentence}" has written', partial(self._remove, number))
-        for number, write in enumerate(writes):
-            system.clean_up(f'count what "{write.sentence}" has written', partial(self._count, number))
+                system.clean_up(f'remove what "{write.sentence}" has written', partial(self._remove, write_index))
+        for write_index, write in enumerate(writes):
+            system.clean_up(f'count what "{write.sentence}" has written', partial(self._count, write_index))
 
-    def _count(self, number: int) -> None:
-        writes = [written.write for written in self._sent(number) if not written.lost]
-        self.shares[number].stays(*count_outcomes(writes))
+    def _count(self, write_index: int) -> None:
+        """Update the count of leftover test data with the records that this action has written."""
+        writes = [written.write for written in self._sent_writes(write_index) if not written.lost]
+        self.shares[write_index].stays(*count_outcomes(writes))
 
-    def _remove(self, number: int) -> None:
-        for caveat in Removal(self.records[number], self._sent(number), self.shares[number]).run():
+    def _remove(self, write_index: int) -> None:
+        """Delete this action's records, and add a warning to the report for any that are skipped."""
+        for caveat in Removal(
+            self.records[write_index], self._sent_writes(write_index), self.shares[write_index]
+        ).run():
             attach_caveat(caveat)
 
-    def _report_forgotten(self, number: int) -> None:
+    def _report_lost_sessions(self, write_index: int) -> None:
         """Count the records whose sessions the observer has lost. Raises Unknown if they were to be removed."""
-        records = self.records[number]
+        records = self.records[write_index]
         needed_names = script.used(records.write.undo)
         if "prefix" in needed_names and "id" not in needed_names:
             return  # an action that removes by {prefix} alone has removed them too
-        forgotten = self.traffic.forgotten(number) if self.traffic else 0
+        forgotten = self.traffic.forgotten(write_index) if self.traffic else 0
         if not forgotten:
             return
-        least, most = self.shares[number].count()
-        self.shares[number].stays(least, most - least + forgotten)
+        least, most = self.shares[write_index].count()
+        self.shares[write_index].stays(least, most - least + forgotten)
         if records.write.undo:
             prefix = records.customer.shared.prefix
             headline = f"{forgotten} written records could not be deleted; their names begin with {prefix}"
-            raise Unknown(Explanation(headline, details=[Detail("", f"{_FORGOTTEN.capitalize()}.")]))
+            raise Unknown(Explanation(headline, details=[Detail("", f"{_SESSIONS_LOST.capitalize()}.")]))
 
-    def _sent(self, number: int) -> list[Written]:
+    def _sent_writes(self, write_index: int) -> list[Written]:
+        """Return all writes of this action, from both the trial runs and the traffic."""
         sent = []
         for trial in self.trials:
-            if write := trial.writes.get(str(number)):
-                was_read_back = write["session"] is self.records[number].trial
+            if write := trial.writes.get(str(write_index)):
+                was_read_back = write["session"] is self.records[write_index].trial
                 sent.append(Written(write, self.started_at, shown=self.started_at if was_read_back else -inf))
         if self.traffic:
-            sent.extend(self.traffic.sent(number))
+            sent.extend(self.traffic.sent(write_index))
         return sent
 
 
-def _with_own_names(customer: Customer, made: Script, trials: list[ActionResult]) -> Script:
-    """The first of the `fresh.variants` that the website does not refuse, or the last. Adds each try to `trials`."""
-    for steps in fresh.variants(made.steps, partial(customer.shared.name, SEQ)):
-        trials.append(tried := customer.perform(steps, f"tried{len(trials) + 1}"))
-        if tried.step < 0 or not 0 < tried.status < 500:
+def _choose_id_variant(customer: Customer, template: Script, trials: list[ActionResult]) -> Script:
+    """Try the script with new ids first and reused ids last, and return the first version that is not rejected.
+
+    If the website rejects all versions, return the last. The result of each try is appended to `trials`.
+    """
+    for steps in fresh.variants(template.steps, partial(customer.shared.name, SEQ)):
+        result = customer.perform(steps, f"tried{len(trials) + 1}")
+        trials.append(result)
+        rejected = result.step >= 0 and 0 < result.status < 500
+        if not rejected:
             break
-    return replace(made, steps=steps)
+    return replace(template, steps=steps)
 
 
 def start_usual(
@@ -348,13 +407,17 @@ def start_usual(
     customer = Customer(system, actions)
     for sentence in journey.first:
         try:
-            perform(customer, customer.script().add(script.said_in(actions, sentence), _WHO), f"a customer {sentence}")
+            perform(
+                customer,
+                customer.script().add(script.said_in(actions, sentence), _DEFAULT_CUSTOMER),
+                f"a customer {sentence}",
+            )
         except Broken as broken:
             explanation = explanation_of(broken).prefixed("the journey fails before any fault is injected. ")
             raise Unknown(explanation) from broken
     repeated = customer.script(repeated=True)
     for sentence in journey.again:
-        repeated.add(script.said_in(actions, sentence), _WHO)
+        repeated.add(script.said_in(actions, sentence), _DEFAULT_CUSTOMER)
     if patience:
         for step in repeated.steps:
             step["timeout_s"] = max(step["timeout_s"], patience)
@@ -363,22 +426,27 @@ def start_usual(
     return start(customer, repeated, " and ".join(journey.again), rate)
 
 
-def demand_room(customer: Customer, made: Script) -> None:
-    """Raises Refusal if the journey writes, and a store that its website uses is nearly full."""
-    if any(step["method"] not in ("GET", "HEAD") for step in made.steps):
+def demand_room(customer: Customer, journey: Script) -> None:
+    """Raise Refusal if the journey writes data, and a store that its website uses is nearly full."""
+    if any(step["method"] not in ("GET", "HEAD") for step in journey.steps):
         demand_room_behind(customer.system)
 
 
-def _id(session: Session) -> str:
+def _record_id(session: Session) -> str:
     return str(session["values"].get("id"))
 
 
-def _named(steps: Sequence[script.Step], attempt: str) -> list[script.Step]:
-    return [one | {key: one.get(key, "").replace(SEQ, attempt) for key in ("id", "uuid")} for one in steps]
+def _with_attempt_label(steps: Sequence[script.Step], attempt: str) -> list[script.Step]:
+    """Return copies of the steps in which `attempt` replaces the attempt number in each {id} and {uuid}."""
+    labelled = []
+    for step in steps:
+        ids = {key: step.get(key, "").replace(SEQ, attempt) for key in ("id", "uuid")}
+        labelled.append(step | ids)
+    return labelled
 
 
-def _within(steps: Sequence[script.Step]) -> float:
-    """One answer may take its whole timeout, not each of them."""
-    return min(
-        _LONGEST_S, float(max(one["timeout_s"] for one in steps) + sum(one["wait_s"] for one in steps)) + _TRAVEL_S
-    )
+def _attempt_timeout(steps: Sequence[script.Step]) -> float:
+    """Return the timeout in seconds for one run of the steps. It allows for all waits, but only one slow request."""
+    longest_timeout_s = max(step["timeout_s"] for step in steps)
+    total_wait_s = sum(step["wait_s"] for step in steps)
+    return min(_MAX_ATTEMPT_S, float(longest_timeout_s + total_wait_s) + _ATTEMPT_MARGIN_S)

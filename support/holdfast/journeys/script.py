@@ -1,8 +1,9 @@
-"""Turns sentences into the steps that the observer's agent performs: one for each request."""
+"""Expands a profile's actions into a script for the observer. Each step of a script is one HTTP request."""
 
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -18,21 +19,27 @@ from holdfast.profiles.sentences import Said
 from holdfast.report.redaction import REDACTOR
 
 Step = dict[str, Any]
-Given = Sequence[tuple[str, Any]]  # names and values, later ones winning; a value may speak of earlier ones
+# Placeholder names and their values. Later pairs override earlier ones, and may refer to them.
+Given = Sequence[tuple[str, Any]]
 
-_REQUESTS = {"submit": 2}  # of one step, without redirects
+_REQUESTS_PER_VERB = {"submit": 2}  # not counting redirects; all other verbs send one
 
 
 @dataclass(slots=True)
 class Names:
-    """What {id} stands for. It is new for an action that creates something, unless it is still unused by that one."""
+    """Chooses the value of the {id} placeholder for each action of a script."""
 
     make: Callable[[], str]
     current: str = ""
-    borrowed: bool = True  # whether it is the name of something that another customer or step has created
-    used: set[str] = field(default_factory=set)  # by these actions
+    borrowed: bool = True  # whether the current {id} belongs to a record that another customer or step has created
+    used: set[str] = field(default_factory=set)  # the names of the actions that have used the current {id}
 
     def of(self, name: str, action: Action) -> str:
+        """Return the {id} for an action, which is normally the current one.
+
+        An action that creates a record gets a new {id} if it has already used the current one, or if that belongs to
+        another step's record.
+        """
         if not self.current or (action.creates and (self.borrowed or name in self.used)):
             self.current, self.borrowed, self.used = self.make(), False, set()
         self.used.add(name)
@@ -46,172 +53,235 @@ class WritingAction:
     sentence: str
     read: Sequence[Step]
     undo: Sequence[Step]
-    sign_in: Sequence[Step] = ()  # of its customer, if a later step of the script signs out
+    sign_in: Sequence[Step] = ()  # signs in as the record's owner; set only if the script later signs out
     undone_by: str = ""  # the action that `undo` performs, as the profile names it
 
 
 @dataclass(slots=True)
 class Script:
-    """The steps of some sentences, and the writes among them."""
+    """The HTTP requests for a sequence of actions, and which of those actions create records or sign in."""
 
     actions: Mapping[str, Action]
-    names: Names | None = None  # None: {id} stays what it is
+    names: Names | None = None  # with None, no new {id} is generated
     steps: list[Step] = field(default_factory=list)
     writes: list[WritingAction] = field(default_factory=list)
-    sign_in: list[Step] = field(default_factory=list)  # empty unless it is among these steps
-    claim: tuple[Claim, str] = (Claim.NONE, "")  # of the customer's sign-in so far, with the name of its action
-    earlier: Sequence[Step] = ()  # the customer's sign-in before these steps
-    _begun: int = 0  # the first step of the latest sentence
+    sign_in: list[Step] = field(default_factory=list)  # empty unless this script signs in
+    claim: tuple[Claim, str] = (Claim.NONE, "")  # the current sign-in: how certain it is, and the name of its action
+    earlier: Sequence[Step] = ()  # the steps with which the customer signed in before this script
+    _action_start: int = 0  # the index of the first step of the latest top-level action
 
-    def add(self, said: Said, given: Given = (), outer: Sequence[int] = ()) -> Script:
-        """Appends an action. `given`: values from a table, or from the action of which it is a step."""
-        self._begun = len(self.steps)
-        return self._add(said, given, outer)
+    def add(self, call: Said, given: Given = (), enclosing_writes: Sequence[int] = ()) -> Script:
+        """Append the requests of an action, and return this script.
 
-    def _add(self, said: Said, given: Given, outer: Sequence[int]) -> Script:
-        action, first, writes = self.actions[said.name], len(self.steps), list(outer)
-        before = self.claim, self.sign_in
-        values = [*given, *said.values.items()]
+        `given` holds placeholder values from a table or an enclosing action. `enclosing_writes` holds the indexes of
+        the writing actions that this one is part of.
+        """
+        self._action_start = len(self.steps)
+        self._expand_action(call, given, enclosing_writes)
+        return self
+
+    def _expand_action(self, call: Said, given: Given, enclosing_writes: Sequence[int]) -> None:
+        """Append the requests of an action and of its nested actions, and track its writes and sign-in."""
+        action = self.actions[call.name]
+        start = len(self.steps)
+        writes = list(enclosing_writes)
+        previous_claim, previous_sign_in = self.claim, self.sign_in
+        values = [*given, *call.values.items()]
         values += [(name, value) for name, value in action.values.items() if name not in dict(values)]
         uses_id = action.creates or {"id", "uuid"} & set(placeholders([values, action.model_dump()]))
-        name = self.names.of(said.name, action) if self.names and uses_id else ""
+        record_id = self.names.of(call.name, action) if self.names and uses_id else ""
         if action.creates and self.names:
             writes.append(len(self.writes))
-            kept = {name for one in sentences.within(self.actions, said.name) for name in one.keep}
-            same = [(name, value) for name, value in values if name not in kept]  # else: of the record it was given
-            read, undo = self._apart(action.confirmed_by, same), self._apart(action.undone_by, same)
-            self.writes.append(WritingAction(said.sentence, read, undo, undone_by=action.undone_by))
+            self.writes.append(self._build_writing_action(call, values))
         for sentence in action.steps:
-            self._add(said_in(self.actions, sentence), values, writes)
+            self._expand_action(said_in(self.actions, sentence), values, writes)
         if not action.steps:
-            more = {
-                "id": name,
+            tracking = {
+                "id": record_id,
                 "writes": writes,
                 "confirms": [],
                 "sign_in_pages": sentences.sign_in_pages(self.actions),
                 "signed_in": is_signed_in(self.claim, self.actions),
             }
-            self.steps.append(_step(said, action, values) | more)
-        self.steps[first]["id"] = self.steps[first]["id"] or name
-        self.steps[-1]["confirms"] += writes[len(outer) :]
-        if signs_out(said.name, action):
-            return self._signed_out()
-        if claim_of(said.name, action, signs_in=True) == Claim.CALLED_SO:  # a code may follow the password
-            for one in self.steps[first:]:
-                one["signs_in"] |= _sends_secret(one) and not one["writes"] and one["sign_in"] is not False
-        claim = claim_of(said.name, action, signs_in=any(one["signs_in"] for one in self.steps[first:])), said.name
+            self.steps.append(_build_step(call, action, values) | tracking)
+        if not self.steps[start]["id"]:
+            self.steps[start]["id"] = record_id
+        self.steps[-1]["confirms"] += writes[len(enclosing_writes) :]
+
+        if signs_out(call.name, action):
+            self._record_sign_out()
+            return
+        claim = self._detect_sign_in(call.name, self.steps[start:])
         if action.sign_in is False:
-            self._choose(*before)
-        elif replaces(claim, before[0], self.actions):
-            self._choose(claim, self._signing_in(first, named=claim[0] == Claim.NAMED))
-        return self
+            self._set_sign_in(previous_claim, previous_sign_in)
+        elif replaces((claim, call.name), previous_claim, self.actions):
+            self._set_sign_in((claim, call.name), self._collect_sign_in_steps(start, explicit=claim == Claim.NAMED))
 
-    def _signed_out(self) -> Script:
-        """The next sign-in is a first one again. What was written stays with the account that wrote it."""
-        former = [dict(one) for one in self.sign_in or self.earlier]
-        self.writes = [replace(one, sign_in=one.sign_in or former) for one in self.writes]
+    def _build_writing_action(self, call: Said, values: Given) -> WritingAction:
+        """Build the requests that read back and delete the record that an action creates."""
+        action = self.actions[call.name]
+        kept_names: set[str] = set()
+        for nested_action in sentences.within(self.actions, call.name):
+            kept_names.update(nested_action.keep)
+        # An input that the action overwrites from its response refers to another record, so it is not passed on.
+        inputs = [(name, value) for name, value in values if name not in kept_names]
+        read = self._standalone_steps(action.confirmed_by, inputs)
+        undo = self._standalone_steps(action.undone_by, inputs)
+        return WritingAction(call.sentence, read, undo, undone_by=action.undone_by)
+
+    def _detect_sign_in(self, action_name: str, steps: Sequence[Step]) -> Claim:
+        """Return how certain it is that an action signs in.
+
+        If its name or path says so, also mark each step that sends a secret: a one-time code may follow the password.
+        """
+        action = self.actions[action_name]
+        if claim_of(action_name, action, signs_in=True) == Claim.CALLED_SO:
+            for step in steps:
+                if _sends_secret(step) and not step["writes"] and step["sign_in"] is not False:
+                    step["signs_in"] = True
+        return claim_of(action_name, action, signs_in=any(step["signs_in"] for step in steps))
+
+    def _record_sign_out(self) -> None:
+        """Mark the customer as signed out. Earlier writes remember the sign-in, to be read and deleted with it."""
+        former_sign_in = [dict(step) for step in self.sign_in or self.earlier]
+        self.writes = [replace(write, sign_in=write.sign_in or former_sign_in) for write in self.writes]
         self.claim = Claim.NONE, ""
-        return self
 
-    def _signing_in(self, first: int, *, named: bool) -> list[Step]:
-        """The steps of an action up to the last that signs in, after the pages that it needs, as for a CSRF token."""
-        for one in self.steps[first:] if named else ():
-            one["signs_in"] = True
-        last = max(number for number, one in enumerate(self.steps) if one["signs_in"])
-        while first and (page := self.steps[first - 1])["method"] == "GET":
-            if first <= self._begun and page["keep"].keys().isdisjoint(used(self.steps[first : last + 1])):
+    def _collect_sign_in_steps(self, start: int, *, explicit: bool) -> list[Step]:
+        """Return the steps to replay in order to sign in again, for the sign-in action that begins at index `start`.
+
+        They include preceding GET requests that it depends on, for example for a CSRF token. If the profile marks the
+        action as the sign-in (`explicit`), all of its steps count.
+        """
+        if explicit:
+            for step in self.steps[start:]:
+                step["signs_in"] = True
+        end = 1 + max(index for index, step in enumerate(self.steps) if step["signs_in"])
+        while start and self.steps[start - 1]["method"] == "GET":
+            page = self.steps[start - 1]
+            if start <= self._action_start and page["keep"].keys().isdisjoint(used(self.steps[start:end])):
                 break
-            first -= 1
-        return [one for one in self.steps[first : last + 1] if not one["writes"]]
+            start -= 1
+        return [step for step in self.steps[start:end] if not step["writes"]]
 
-    def _choose(self, claim: tuple[Claim, str], steps: list[Step]) -> None:
-        self.claim, self.sign_in = claim, steps
-        for one in self.steps:
-            one["grants"] = "" if not any(one is its for its in steps) else "last" if one is steps[-1] else "part"
+    def _set_sign_in(self, claim: tuple[Claim, str], sign_in_steps: list[Step]) -> None:
+        """Make these steps the script's sign-in, and mark them as such for the observer."""
+        self.claim, self.sign_in = claim, sign_in_steps
+        for step in self.steps:
+            if not any(step is sign_in_step for sign_in_step in sign_in_steps):
+                step["grants"] = ""
+            elif step is sign_in_steps[-1]:
+                step["grants"] = "last"
+            else:
+                step["grants"] = "part"
 
-    def _apart(self, sentence: str, given: Given) -> Sequence[Step]:
-        steps = Script(self.actions).add(said_in(self.actions, sentence), given).steps if sentence else []
-        return [one | {"signed_in": is_signed_in(self.claim, self.actions)} for one in steps]
+    def _standalone_steps(self, action_text: str, given: Given) -> Sequence[Step]:
+        """Return the requests of an action without adding them to this script, or [] if `action_text` is empty."""
+        if not action_text:
+            return []
+        steps = Script(self.actions).add(said_in(self.actions, action_text), given).steps
+        return [step | {"signed_in": is_signed_in(self.claim, self.actions)} for step in steps]
 
 
 def said_in(actions: Mapping[str, Action], sentence: str) -> Said:
-    """Raises Unknown for a sentence that names no action."""
-    if not (found := sentences.said(sentence, actions)):
+    """Parse a text such as "orders 3 books" into an action's name and arguments. Raises Unknown if none matches."""
+    call = sentences.said(sentence, actions)
+    if not call:
         raise Unknown(f'the profile has no action "{sentence}"{sentences.hint(sentence, actions)}')
-    return found
+    return call
 
 
-def _step(said: Said, action: Action, values: Given) -> Step:
+def _build_step(call: Said, action: Action, values: Given) -> Step:
+    """Convert an action that consists of one request into the dictionary that the observer executes."""
     step = action.model_dump(exclude={*VERBS, "steps", "confirmed_by", "undone_by"})
     method = action.method or ("POST" if action.submit else action.verb.upper())
     step |= {"verb": action.verb, "method": method, "target": getattr(action, action.verb), "values": list(values)}
-    signs_in = action.signs_in or (not action.creates and any(":" in one for one in placeholders(values)))
-    if not (action.keep or action.then_send or action.basic):  # a payment sends a secret, too
-        signs_in = signs_in and claim_of(said.name, action, signs_in=True) != Claim.NONE
+    signs_in = action.signs_in or (not action.creates and any(":" in name for name in placeholders(values)))
+    if not (action.keep or action.then_send or action.basic):  # a secret alone is no proof: a payment sends one too
+        signs_in = signs_in and claim_of(call.name, action, signs_in=True) != Claim.NONE
     signs_in = signs_in or bool(action.sign_in)
-    return {**_with_places(step, dict(values)), "sentence": said.sentence, "signs_in": signs_in}
+    return {**_expand_secret_references(step, dict(values)), "sentence": call.sentence, "signs_in": signs_in}
 
 
 def _sends_secret(step: Step) -> bool:
+    """Return whether the request's body or values contain a {secret:...} or {env:...} placeholder."""
     return any(":" in name for name in placeholders([step[key] for key in ("json", "form", "text", "values")]))
 
 
-def _with_places(part: Any, values: Mapping[str, Any]) -> Any:
-    """With {secret:passwords/{user}} spelt out."""
-    if isinstance(part, dict):
-        return {key: _with_places(one, values) for key, one in part.items()}
-    if isinstance(part, list | tuple):
-        return [_with_places(one, values) for one in part]
-    if not isinstance(part, str):
-        return part
+def _expand_secret_references(template: Any, values: Mapping[str, Any]) -> Any:
+    """Fill in the placeholders inside secret references: {secret:passwords/{user}} becomes {secret:passwords/alice}."""
+    if isinstance(template, dict):
+        return {key: _expand_secret_references(value, values) for key, value in template.items()}
+    if isinstance(template, list | tuple):
+        return [_expand_secret_references(item, values) for item in template]
+    if not isinstance(template, str):
+        return template
 
-    def spelt(place: str) -> str:
-        return PLACEHOLDER.sub(lambda one: templates.as_text(values.get(one[1], one[0])), place)
+    def expand_reference(match: re.Match[str]) -> str:
+        if ":" not in (match[1] or ""):
+            return match[0]
+        reference = PLACEHOLDER.sub(lambda inner: templates.as_text(values.get(inner[1], inner[0])), match[1])
+        return f"{{{reference}}}"
 
-    return PLACEHOLDER.sub(lambda one: f"{{{spelt(one[1])}}}" if ":" in (one[1] or "") else one[0], part)
+    return PLACEHOLDER.sub(expand_reference, template)
 
 
 def needed(steps: Sequence[Step]) -> Iterator[str]:
-    """The values that these steps use before they give or keep them themselves."""
-    known = {"prefix", "customer"}
+    """Yield the names of the placeholders that the steps use before setting them, except for secrets."""
+    defined = {"prefix", "customer"}
+
+    def undefined_placeholders(template: Any) -> list[str]:
+        return [name for name in placeholders(template) if ":" not in name and name not in defined]
+
     for step in steps:
-        known |= {"id", "uuid"} if step["id"] else set()
+        if step["id"]:
+            defined.update(("id", "uuid"))
         for name, value in step["values"]:
-            yield from (one for one in placeholders(value) if ":" not in one and one not in known)
-            known.add(name)
-        request = {key: one for key, one in step.items() if key not in ("values", "sentence", "then_send")}
-        yield from (one for one in placeholders(request) if ":" not in one and one not in known)
-        known |= step["keep"].keys()
-        yield from (one for one in placeholders(step["then_send"]) if ":" not in one and one not in known)
+            yield from undefined_placeholders(value)
+            defined.add(name)
+        request = {key: value for key, value in step.items() if key not in ("values", "sentence", "then_send")}
+        yield from undefined_placeholders(request)
+        defined.update(step["keep"])
+        yield from undefined_placeholders(step["then_send"])
 
 
 def used(steps: Sequence[Step]) -> set[str]:
-    """Of those, the ones that reach a request: an action is also given values for which it has no use."""
-    found = set[str]()
+    """Return the names of the input placeholders that actually affect the steps' requests or expectations.
+
+    Secrets, and values that an action receives but never uses, are omitted. {uuid} is reported as "id".
+    """
+    names: set[str] = set()
     for step in reversed(steps):
-        found -= step["keep"].keys()
-        found.update(placeholders({key: one for key, one in step.items() if key not in ("values", "sentence")}))
+        names -= step["keep"].keys()
+        names.update(placeholders({key: value for key, value in step.items() if key not in ("values", "sentence")}))
         for name, value in reversed(step["values"]):
-            if name in found:
-                found = found - {name} | set(placeholders(value))
-    return {"id" if name == "uuid" else name for name in found if ":" not in name}
+            if name in names:
+                names.remove(name)
+                names.update(placeholders(value))
+    return {"id" if name == "uuid" else name for name in names if ":" not in name}
 
 
-def places(part: Any) -> list[str]:
-    """The secrets that it names. Raises Unknown for one whose place would come from an answer."""
-    found = list(dict.fromkeys(one for one in placeholders(part) if ":" in one))
-    if unknown := [one for one in found if "{" in one]:
-        raise Unknown(f"{{{unknown[0]}}} can only be filled in from the sentence, its table or `values`")
-    return found
+def places(template: Any) -> list[str]:
+    """Return the secret references in a template, such as "secret:shop/password" or "env:TOKEN".
+
+    Raises Unknown if a reference still contains a placeholder, because a response must not choose the secret.
+    """
+    references = list(dict.fromkeys(name for name in placeholders(template) if ":" in name))
+    for reference in references:
+        if "{" in reference:
+            raise Unknown(
+                f"the placeholder inside {{{reference}}} must be set in the step's text, its table or `values`"
+            )
+    return references
 
 
-def secrets_of(part: Any, read: Callable[[str], str]) -> dict[str, str]:
+def secrets_of(template: Any, read: Callable[[str], str]) -> dict[str, str]:
     """Return the value of each secret that a part of a script names, and register it for redaction.
 
     `read` is called with <secret>/<key>. Raises Unknown if a secret or an environment variable is missing.
     """
     values = {}
-    for placeholder in places(part):
+    for placeholder in places(template):
         kind, _, name = placeholder.partition(":")
         if kind != "env":
             values[placeholder] = read(name)
@@ -234,15 +304,16 @@ def secret_variables(profiles: Iterable[Profile]) -> list[str]:
 
 
 def other_hosts(actions: Mapping[str, Action]) -> list[str]:
-    """Those that actions name in a whole URL."""
-    return [host for one in actions.values() if one.verb and (host := urlsplit(getattr(one, one.verb)).netloc)]
+    """Return the hosts of the actions that use an absolute URL."""
+    hosts = [urlsplit(getattr(action, action.verb)).netloc for action in actions.values() if action.verb]
+    return [host for host in hosts if host]
 
 
 def seconds(steps: Sequence[Step]) -> float:
-    """How long they may take."""
-    return float(sum(one["wait_s"] + one["timeout_s"] * requests([one]) for one in steps))
+    """Return the longest time in seconds that the steps can take, if each uses its whole wait and timeout."""
+    return float(sum(step["wait_s"] + step["timeout_s"] * requests([step]) for step in steps))
 
 
 def requests(steps: Sequence[Step]) -> int:
-    """How many they send, without redirects."""
-    return sum(_REQUESTS.get(one["verb"], 1) for one in steps)
+    """Return how many HTTP requests the steps send, not counting redirects."""
+    return sum(_REQUESTS_PER_VERB.get(step["verb"], 1) for step in steps)

@@ -12,69 +12,97 @@ from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import Action, placeholders
 from holdfast.profiles.sentences import Said
 
-# "a customer" and "the customer" are one; "another customer" and "the other customer" a second; "Alice" is herself.
+# "a customer" and "the customer" are the same person. "another customer" and "the other customer" are a second one.
+# Each name, such as "Alice", is a further person.
 WHO = r"(?:[Aa]nother|[Tt]he other|[Aa]n?|[Tt]he) [^\W\d]+|[A-Z][^\W\d]+"
 
 
 def pattern(profiles: Iterable[Profile]) -> str:
-    """The regular expression of one action of these profiles, or of several that are joined by commas and "and"."""
-    one = "|".join(map(sentences.pattern, names(profiles))) or "(?!)"
-    return f"(?:{one})(?:{sentences.AND}(?:{one}))*"
+    """Return a regular expression that matches one action of these profiles, or several joined by commas and "and"."""
+    any_action = "|".join(map(sentences.pattern, names(profiles))) or "(?!)"
+    return f"(?:{any_action})(?:{sentences.AND}(?:{any_action}))*"
 
 
 def names(profiles: Iterable[Profile]) -> list[str]:
-    return list(dict.fromkeys(name for one in profiles for site in one.web.values() for name in site.actions))
+    """Return the names of all actions in the profiles, in order and without duplicates."""
+    action_names: list[str] = []
+    for profile in profiles:
+        for site in profile.web.values():
+            action_names.extend(site.actions)
+    return list(dict.fromkeys(action_names))
 
 
 def name_of(who: str) -> str:
-    """What {customer} stands for: customer, othercustomer or alice."""
+    """Convert the subject of a step to the value of {customer}, such as "customer", "othercustomer" or "alice"."""
     return re.sub(r"^(?:an?|the) | ", "", who.lower().replace("another ", "other "))
 
 
 def understood(profile: Profile, text: str) -> tuple[str, list[Said]]:
-    """The first website that has all of these actions, and these. Raises Unknown when none has."""
+    """Parse the actions in a step's text. Return the name of the first website that defines them all, and the actions.
+
+    Raises Unknown if no website does.
+    """
     for name, site in profile.web.items():
-        if said := sentences.all_said(text, list(site.actions)):
-            return name, said
-    raise Unknown(f'"{text}" is not among the actions of one website of the profile')
+        if calls := sentences.all_said(text, list(site.actions)):
+            return name, calls
+    raise Unknown(f'no single website in the profile defines all the actions in "{text}"')
 
 
-def rows_of(table: Any, actions: Mapping[str, Action], said: Sequence[Said]) -> list[Given]:
-    """The values of each row of a step's table; one empty row without it. Raises Unknown for an unused column."""
+def rows_of(table: Any, actions: Mapping[str, Action], calls: Sequence[Said]) -> list[Given]:
+    """Return the placeholder values in each row of a step's table, or one empty row if there is no table.
+
+    Raises Unknown if the table has no rows, or if a column is unused or repeats a value from the step's text.
+    """
     if table is None:
         return [()]
     columns = [heading.replace(" ", "_") for heading in table.headings]
-    parts = [action.model_dump() for one in said for action in sentences.within(actions, one.name)]
-    used = {name for name in placeholders(parts) if ":" not in name} - set(sentences.BUILT_IN)
-    if unused := [one for one in columns if one not in used]:
-        raise Unknown(
-            f'the table has the column "{unused[0]}", which the action does not use{sentences.hint(unused[0], used)}'
-        )
-    if twice := [one for one in columns if any(one in each.values for each in said)]:
-        raise Unknown(f'the table has the column "{twice[0]}", but the sentence gives that value already')
+    definitions: list[dict[str, Any]] = []
+    for call in calls:
+        definitions.extend(action.model_dump() for action in sentences.within(actions, call.name))
+    _check_columns(columns, definitions, calls)
     if not table.rows:
         raise Unknown("the table has no row below its headings, so nothing would be done")
-    texts = {name for part in parts for name, usual in part["values"].items() if isinstance(usual, str)}
-    return [
-        [(name, _cell(cell, text=name in texts)) for name, cell in zip(columns, row.cells, strict=True)]
-        for row in table.rows
-    ]
+    string_columns: set[str] = set()
+    for definition in definitions:
+        string_columns.update(name for name, default in definition["values"].items() if isinstance(default, str))
+    rows: list[Given] = []
+    for row in table.rows:
+        cells = zip(columns, row.cells, strict=True)
+        rows.append([(name, _parse_cell(cell, as_string=name in string_columns)) for name, cell in cells])
+    return rows
 
 
-def _cell(cell: str, *, text: bool) -> Any:
+def _check_columns(columns: Sequence[str], definitions: list[dict[str, Any]], calls: Sequence[Said]) -> None:
+    """Raise Unknown for a table column that no action uses, or whose value the step's text already sets."""
+    used = {name for name in placeholders(definitions) if ":" not in name} - set(sentences.BUILT_IN)
+    for column in columns:
+        if column not in used:
+            raise Unknown(
+                f'the table has the column "{column}", which the action does not use{sentences.hint(column, used)}'
+            )
+    for column in columns:
+        if any(column in call.values for call in calls):
+            raise Unknown(f'the table has the column "{column}", but the text of the step already sets that value')
+
+
+def _parse_cell(cell: str, *, as_string: bool) -> Any:
+    """Convert a table cell to a typed value, such as a number. With `as_string`, the result is always a string."""
     value = sentences.value_of(cell)
-    return cell if text and not isinstance(value, str) else value
+    return cell if as_string and not isinstance(value, str) else value
 
 
-def filled(made: Script, said: Sequence[Said], rows: Sequence[Given], name: str) -> Script:
-    """With these actions, once for each row."""
+def filled(script: Script, calls: Sequence[Said], rows: Sequence[Given], customer_name: str) -> Script:
+    """Append the actions to the script, once for each table row, and return the script."""
     for row in rows:
-        for one in said:
-            made.add(one, [("customer", name), *row])
-    return made
+        for call in calls:
+            script.add(call, [("customer", customer_name), *row])
+    return script
 
 
-def refuse_waiting(made: Script) -> None:
-    """Raises Unknown when asking again would create something again."""
-    if made.steps[-1]["writes"]:
-        raise Unknown(f'"{made.steps[-1]["sentence"]}" writes, so it cannot be repeated until some time is over')
+def refuse_waiting(script: Script) -> None:
+    """Raise Unknown if the script's last request creates a record, because polling it would create duplicates."""
+    last_step = script.steps[-1]
+    if last_step["writes"]:
+        raise Unknown(
+            f'"{last_step["sentence"]}" writes data, so it cannot be retried: remove the time limit from the step'
+        )

@@ -1,4 +1,4 @@
-"""Traffic for tests that a slow host thins out, instead of failing it."""
+"""Limits concurrent attempts in tests, so that a slow host lowers the request rate instead of failing the test."""
 
 from __future__ import annotations
 
@@ -13,37 +13,37 @@ from unittest.mock import patch
 from holdfast.observer.agent import runs
 from holdfast.observer.plan import ProbePlan
 
-IN_FLIGHT = 3  # steady attempts of one probe, at most, and as many extra ones
+IN_FLIGHT = 3  # the most concurrent scheduled attempts per probe; the same limit applies to its extra attempts
 
 
 @contextmanager
 def closed_loop(unless: Callable[[], object] = bool) -> Iterator[None]:
-    """The agent begins an attempt only while few are in flight.
+    """Make the observer start an attempt only while fewer than `IN_FLIGHT` are running, unless `unless()` is true.
 
     The shop, the agent and the test share one interpreter. An open loop that it cannot keep up with never recovers:
     each waiting attempt costs a thread and slows down the others, until all of them time out.
     """
 
-    begun: defaultdict[object, set[asyncio.Task[Any]]] = defaultdict(set)  # by the task that paces them
+    attempts_by_pacer: defaultdict[object, set[asyncio.Task[Any]]] = defaultdict(set)  # by the task that paces them
 
     class ClosedLoop(runs.Run):
-        def _begin(self, *given: Any, **named: Any) -> asyncio.Task[Any]:
-            own = begun[asyncio.current_task()]
-            own.add(attempt := super()._begin(*given, **named))
-            attempt.add_done_callback(own.discard)
+        def _begin(self, *args: Any, **kwargs: Any) -> asyncio.Task[Any]:
+            in_flight = attempts_by_pacer[asyncio.current_task()]
+            in_flight.add(attempt := super()._begin(*args, **kwargs))
+            attempt.add_done_callback(in_flight.discard)
             return attempt
 
         async def _goes_on_at(self, moment: float) -> bool:
-            own = begun[asyncio.current_task()]
-            while (goes_on := await super()._goes_on_at(moment)) and len(own) >= IN_FLIGHT and not unless():
-                await asyncio.wait(own, return_when=asyncio.FIRST_COMPLETED)
-            return goes_on
+            in_flight = attempts_by_pacer[asyncio.current_task()]
+            while (continues := await super()._goes_on_at(moment)) and len(in_flight) >= IN_FLIGHT and not unless():
+                await asyncio.wait(in_flight, return_when=asyncio.FIRST_COMPLETED)
+            return continues
 
-    body = ProbePlan.body
+    original_body = ProbePlan.body
 
     def without_ramp(plan: ProbePlan, run: str) -> dict[str, Any]:
         """Leave out the slow start, which would measure this host."""
-        return body(plan if unless() else replace(plan, slow_start=False), run)
+        return original_body(plan if unless() else replace(plan, slow_start=False), run)
 
     with patch.object(runs, "Run", ClosedLoop), patch.object(ProbePlan, "body", without_ramp):
         yield

@@ -14,5 +14,6 @@ __all__ = ["_a_run_of_its_own", "_dense_on_any_host", "lab"]
 
 @pytest.fixture
 def lab(tmp_path: Path) -> Iterator[Lab]:
-    with closed_loop(), laboratory(tmp_path) as found:
-        yield found
+    """A fake shop and a real observer on loopback, for running journeys without a cluster."""
+    with closed_loop(), laboratory(tmp_path) as environment:
+        yield environment

@@ -1,4 +1,4 @@
-"""A scenario without a cluster: the real steps' code and the real agent, before the shop on loopback."""
+"""Runs scenarios without a cluster: the real step code and the real observer, against a fake shop on loopback."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ RATE = 30.0  # attempts a second
 WITHIN_S = 60.0
 SECRETS = {"clerk": {"password": PASSWORDS["clerk"], "former": "what-it-once-was"}, "passwords": {**PASSWORDS}}
 
-# Those of the manual's first journey.
+# The actions of the first journey in the manual.
 API = yaml.safe_load("""
 signs in:
   post: /api/login
@@ -75,12 +75,12 @@ ORDERS = "orders {pieces} ring(s)"
 
 
 def changed(actions: Mapping[str, Any], name: str, **keys: Any) -> dict[str, Any]:
-    """With these keys in one action; None takes one away."""
-    return {**actions, name: {key: one for key, one in {**actions[name], **keys}.items() if one is not None}}
+    """Return a copy of the actions with these keys set in the action `name`. A value of None removes the key."""
+    return {**actions, name: {key: value for key, value in {**actions[name], **keys}.items() if value is not None}}
 
 
 class Cluster:
-    """One node with the agent at this port, and the Secrets."""
+    """A fake cluster with the test Secrets, and one observer pod that listens on a loopback port."""
 
     travel_s = 0.0
 
@@ -92,67 +92,78 @@ class Cluster:
 
     def list(self, kind: str, *_: Any, **__: Any) -> Any:
         ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
-        return [{"metadata": {"name": "agent"}, "spec": {"nodeName": "one"}, "status": ready}] * (kind == "pods")
+        if kind != "pods":
+            return []
+        return [{"metadata": {"name": "agent"}, "spec": {"nodeName": "one"}, "status": ready}]
 
     def get(self, _: str, name: str, __: str) -> Any:
-        return {"data": {key: base64.b64encode(one.encode()) for key, one in SECRETS.get(name, {}).items()}}
+        return {"data": {key: base64.b64encode(value.encode()) for key, value in SECRETS.get(name, {}).items()}}
 
     def proxy(self, *call: Any) -> tuple[int, bytes]:
         method, path, body = call[3:6]
-        line = HTTPConnection("127.0.0.1", self._port, timeout=120)  # s; a busy machine is no lost node
+        connection = HTTPConnection("127.0.0.1", self._port, timeout=120)  # long, because the test host may be busy
         try:
-            line.request(method, f"/{path}", None if body is None else json.dumps(body))
-            answer = line.getresponse()
-            return answer.status, answer.read()
+            connection.request(method, f"/{path}", None if body is None else json.dumps(body))
+            response = connection.getresponse()
+            return response.status, response.read()
         finally:
-            line.close()
+            connection.close()
 
 
 @dataclass
 class Scenario:
+    """Calls the code behind the journey steps, as a feature file would."""
+
     world: World
 
     def does(self, who: str, text: str, *table: list[str], within: float = 0.0) -> None:
+        """Perform the actions in `text` once, as the customer `who`."""
         customers.demand_done(self.world, who, text, Table(table[0], rows=table[1:]) if table else None, within)
 
     def repeats(self, who: str, text: str, *table: list[str]) -> None:
+        """Start traffic that repeats the actions in `text`, as the customer `who`."""
         customers.repeat(self.world, who, text, Table(table[0], rows=table[1:]) if table else None)
 
-    def comes(self, how: str) -> Any:
-        """As in the shipped promises."""
-        traffic_guard.start_traffic(self.world, self.world.installation.customers(how))
+    def comes(self, activity: str) -> Any:
+        """Start and return the traffic of the step "customers are <activity>"."""
+        traffic_guard.start_traffic(self.world, self.world.installation.customers(activity))
         return self.world.traffic
 
     def served(self, more: int = 5) -> None:
-        """Waits for so many more attempts that succeed."""
-        going = self.world.traffic
-        going.run.wait_confirmed(more, going.leading, WITHIN_S, going.run.mark("now"))
+        """Wait until `more` further attempts have succeeded."""
+        traffic = self.world.traffic
+        traffic.run.wait_confirmed(more, traffic.leading, WITHIN_S, traffic.run.mark("now"))
 
     def tried(self, more: int = 5) -> None:
-        """Waits for so many more attempts, however they end."""
-        going = self.world.traffic
-        since = going.run.mark("now")
+        """Wait until `more` further attempts have finished, with any outcome."""
+        traffic = self.world.traffic
+        since = traffic.run.mark("now")
 
         def enough() -> bool:
-            return sum(one.start > since and one.outcome != "open" for one in going.run.attempts()) >= more
+            return (
+                sum(attempt.start > since and attempt.outcome != "open" for attempt in traffic.run.attempts()) >= more
+            )
 
-        going.run._wait(enough, equal_to(True), WITHIN_S, "Attempts must be made")
+        traffic.run._wait(enough, equal_to(True), WITHIN_S, "Attempts must be made")
 
     def errors(self) -> set[str]:
-        """The error texts of the journal."""
-        return {one.error for one in self.world.traffic.stop().attempts() if not one.ok}
+        """Stop the traffic, and return the error messages of its failed attempts."""
+        return {attempt.error for attempt in self.world.traffic.stop().attempts() if not attempt.ok}
 
     def ledger(self) -> LedgerVerdict:
-        going = self.world.traffic
-        return read_back.read(fake(traffic=going, stop_all=going.stop_all, fault=going.run.marks.get("now", 0.0)))
+        """Read the writes back, and return the verdict on lost, duplicated and altered records."""
+        traffic = self.world.traffic
+        return read_back.read(fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks.get("now", 0.0)))
 
     def ends(self) -> list[str]:
-        """What the clean-ups could not do."""
-        return [str(one.error) for one in self.world.clean_ups.run() if one.error]
+        """Run the scenario's clean-ups, and return their error messages."""
+        return [str(result.error) for result in self.world.clean_ups.run() if result.error]
 
 
 @dataclass
 class Lab:
+    """Creates profiles and scenarios that target the fake shop."""
+
     shop: Shop
     cluster: Any
     folder: Path
@@ -178,7 +189,7 @@ class Lab:
 
 @contextmanager
 def laboratory(folder: Path) -> Iterator[Lab]:
-    """Traffic is quicker there, and waits are shorter."""
+    """Start the fake shop and the observer, with a higher request rate and shorter waits than in a real run."""
     quick = {name: (begin, RATE) for name, (begin, _) in visitors.DOING.items()}
     with (
         opened() as shop,
@@ -194,6 +205,6 @@ def laboratory(folder: Path) -> Iterator[Lab]:
         try:
             yield lab
         finally:
-            for one in lab.begun:
-                if going := one.world.find_traffic():
-                    going.stop_all()
+            for scenario in lab.begun:
+                if traffic := scenario.world.find_traffic():
+                    traffic.stop_all()

@@ -1,4 +1,4 @@
-"""A small shop on loopback: an API and HTML forms, three ways to sign in, and a hook by which a test breaks it."""
+"""A fake shop on loopback, with an API, HTML forms, three sign-in methods, and a hook for injecting failures."""
 
 from __future__ import annotations
 
@@ -30,6 +30,8 @@ _FIELDS = {
 
 @dataclass(frozen=True)
 class Asked:
+    """A request that the shop has received."""
+
     method: str
     target: str
     headers: Message
@@ -41,6 +43,7 @@ class Asked:
 
     @property
     def line(self) -> str:
+        """The method and path, such as "GET /orders"."""
         return f"{self.method} {self.path}"
 
     @property
@@ -57,145 +60,154 @@ class Asked:
 
     @property
     def cookies(self) -> dict[str, str]:
-        return {name: one.value for name, one in SimpleCookie(self.headers.get("cookie", "")).items()}
+        return {name: cookie.value for name, cookie in SimpleCookie(self.headers.get("cookie", "")).items()}
 
 
 @dataclass(frozen=True)
 class Told:
-    """Status 0 hangs up. A body that is no text is sent as JSON."""
+    """A response for the shop to send. Status 0 closes the connection. A body that is not a string is sent as JSON."""
 
     status: int = 200
     body: Any = ""
     headers: Sequence[tuple[str, str]] = ()
 
 
-def moved(where: str, status: int = 302, *cookies: str) -> Told:
-    return Told(status, "", [("Location", where), *(("Set-Cookie", one) for one in cookies)])
+def moved(location: str, status: int = 302, *cookies: str) -> Told:
+    """Return a redirect response that also sets these cookies."""
+    return Told(status, "", [("Location", location), *(("Set-Cookie", cookie) for cookie in cookies)])
 
 
 @dataclass
 class Shop:
+    """The state and the request handlers of the fake shop."""
+
     port: int = 0
     asked: list[Asked] = field(default_factory=list)
     orders: list[dict[str, Any]] = field(default_factory=list)
     sessions: dict[str, str] = field(default_factory=dict)  # token or cookie -> user
     issued: list[str] = field(default_factory=list)  # every token and cookie
-    pages: dict[str, Told] = field(default_factory=dict)  # by "METHOD /path", before all else
-    hook: Callable[[Asked], Told | None] = lambda _: None  # before that; it may call `answer`
+    pages: dict[str, Told] = field(default_factory=dict)  # fixed responses by "METHOD /path"; they override the routes
+    hook: Callable[[Asked], Told | None] = lambda _: None  # overrides `pages` too; it may call `answer`
     public: bool = False  # whether anybody may order
     way_back: bool = True  # whether a redirect to the sign-in has ?next=
     numbers: Iterator[int] = field(default_factory=lambda: itertools.count(1))
 
     def lines(self, start: str = "") -> list[str]:
-        """The requests that begin so, as "METHOD /path"."""
-        return [one.line for one in self.asked if one.line.startswith(start)]
+        """Return each received request as "METHOD /path", if that begins with `start`."""
+        return [request.line for request in self.asked if request.line.startswith(start)]
 
     def last(self, line: str) -> Asked:
-        return [one for one in self.asked if one.line == line][-1]
+        """Return the latest request with this "METHOD /path"."""
+        return [request for request in self.asked if request.line == line][-1]
 
     def order(self, reference: str, quantity: Any = 1, user: str = "somebody") -> dict[str, Any]:
+        """Store a new order, and return it."""
         self.orders.append({"id": next(self.numbers), "reference": reference, "quantity": quantity, "user": user})
         return self.orders[-1]
 
-    def answer(self, asked: Asked) -> Told:
-        if asked.line in self.pages:
-            return self.pages[asked.line]
-        if asked.path in ("/", "/api/login", "/api/session", "/login/", "/logout"):
-            return self._door(asked)
-        user = self._user(asked) or ("guest" if self.public else "")
-        if asked.path.startswith("/api/"):
-            return self._api(asked, user) if user else Told(401, {"error": "who are you?"})
+    def answer(self, request: Asked) -> Told:
+        """Return the shop's normal response to a request, ignoring the hook."""
+        if request.line in self.pages:
+            return self.pages[request.line]
+        if request.path in ("/", "/api/login", "/api/session", "/login/", "/logout"):
+            return self._handle_public_route(request)
+        user = self._authenticate(request) or ("guest" if self.public else "")
+        if request.path.startswith("/api/"):
+            return self._handle_api(request, user) if user else Told(401, {"error": "who are you?"})
         if not user:
-            return moved(f"/login/?next={asked.path}" if self.way_back else "/login/")
-        return self._pages(asked, user)
+            return moved(f"/login/?next={request.path}" if self.way_back else "/login/")
+        return self._handle_page(request, user)
 
-    def _user(self, asked: Asked) -> str:
-        kind, _, proof = asked.headers.get("authorization", "").partition(" ")
+    def _authenticate(self, request: Asked) -> str:
+        """Return the user that the request's credentials belong to, or "" if they are missing or invalid."""
+        kind, _, credential = request.headers.get("authorization", "").partition(" ")
         if kind == "Basic":
-            user, _, password = base64.b64decode(proof).decode().partition(":")
+            user, _, password = base64.b64decode(credential).decode().partition(":")
             return user if PASSWORDS.get(user) == password else ""
-        return self.sessions.get(proof or asked.headers.get("x-key") or asked.cookies.get("visit", ""), "")
+        return self.sessions.get(credential or request.headers.get("x-key") or request.cookies.get("visit", ""), "")
 
-    def _issue(self, user: str = "") -> str:
+    def _issue_token(self, user: str = "") -> str:
         self.issued.append(token := secrets.token_hex(12))
         self.sessions[token] = user
         return token
 
-    def _door(self, asked: Asked) -> Told:
-        if asked.path == "/":
+    def _handle_public_route(self, request: Asked) -> Told:
+        if request.path == "/":
             return Told(200, "<h1>Shop</h1>")
-        if asked.path == "/logout":
+        if request.path == "/logout":
             self.sessions.clear()
             return Told(204, "", [("Set-Cookie", "visit=; Max-Age=0; Path=/")])
-        if asked.path == "/login/":
-            if asked.method == "GET" or not self._has_csrf(asked):
-                return self._form(asked)
-            (user,), (password,) = asked.form["user"], asked.form["password"]
+        if request.path == "/login/":
+            if request.method == "GET" or not self._has_csrf(request):
+                return self._render_form(request)
+            (user,), (password,) = request.form["user"], request.form["password"]
             if PASSWORDS.get(user) != password:
                 return Told(200, f'<h1>Sign in</h1><p class="errornote">{html.escape(password)} is wrong</p>')
-            return moved("/orders", 302, f"visit={self._issue(user)}; HttpOnly; Path=/")
-        user, password = asked.json["user"], asked.json["password"]
+            return moved("/orders", 302, f"visit={self._issue_token(user)}; HttpOnly; Path=/")
+        user, password = request.json["user"], request.json["password"]
         if PASSWORDS.get(user) != password:
             return Told(401, {"error": f"{password} is wrong"})
-        if asked.path == "/api/login":
-            return Told(200, {"access": self._issue(user)})
-        return Told(204, "", [("Set-Cookie", f"visit={self._issue(user)}; Path=/"), ("Set-Cookie", "lang=en")])
+        if request.path == "/api/login":
+            return Told(200, {"access": self._issue_token(user)})
+        return Told(204, "", [("Set-Cookie", f"visit={self._issue_token(user)}; Path=/"), ("Set-Cookie", "lang=en")])
 
-    def _has_csrf(self, asked: Asked) -> bool:
-        return asked.form.get("csrf") == [asked.cookies.get("csrf")]
+    def _has_csrf(self, request: Asked) -> bool:
+        return request.form.get("csrf") == [request.cookies.get("csrf")]
 
-    def _form(self, asked: Asked) -> Told:
-        if asked.method != "GET":
+    def _render_form(self, request: Asked) -> Told:
+        if request.method != "GET":
             return Told(403, "<p>CSRF verification failed</p>")
-        csrf = asked.cookies.get("csrf") or self._issue()
-        own = f'<form method="post"><input type="hidden" name="csrf" value="{csrf}">{_FIELDS[asked.path]}</form>'
-        return Told(200, f"<html>{_SIGN_OUT.format(csrf=csrf)}{own}</html>", [("Set-Cookie", f"csrf={csrf}; Path=/")])
+        csrf = request.cookies.get("csrf") or self._issue_token()
+        form = f'<form method="post"><input type="hidden" name="csrf" value="{csrf}">{_FIELDS[request.path]}</form>'
+        return Told(200, f"<html>{_SIGN_OUT.format(csrf=csrf)}{form}</html>", [("Set-Cookie", f"csrf={csrf}; Path=/")])
 
-    def _pages(self, asked: Asked, user: str) -> Told:
-        if asked.path == "/orders/new":
-            if asked.method == "GET" or not self._has_csrf(asked):
-                return self._form(asked)
-            if any(one["reference"] == asked.form["reference"][0] for one in self.orders):
+    def _handle_page(self, request: Asked, user: str) -> Told:
+        if request.path == "/orders/new":
+            if request.method == "GET" or not self._has_csrf(request):
+                return self._render_form(request)
+            if any(order["reference"] == request.form["reference"][0] for order in self.orders):
                 return Told(200, '<ul class="errorlist"><li>That exists already</li></ul>')
-            return moved(f"/orders/{self.order(asked.form['reference'][0], asked.form['quantity'][0], user)['id']}")
-        if asked.path != "/orders":
+            return moved(f"/orders/{self.order(request.form['reference'][0], request.form['quantity'][0], user)['id']}")
+        if request.path != "/orders":
             return Told(404, "<h1>Not found</h1>")
-        words = asked.query.get("q", "")
-        rows = [f'<a href="/orders/{one["id"]}">{one["reference"]}</a>' for one in self.orders]
-        return Told(200, f'<input name="q" value="{words}">{"".join(one for one in rows if words in one)}')
+        search_term = request.query.get("q", "")
+        rows = [f'<a href="/orders/{order["id"]}">{order["reference"]}</a>' for order in self.orders]
+        return Told(200, f'<input name="q" value="{search_term}">{"".join(row for row in rows if search_term in row)}')
 
-    def _api(self, asked: Asked, user: str) -> Told:
-        if not (route := re.fullmatch(r"/api/orders(?:/(.*))?", asked.path)):
+    def _handle_api(self, request: Asked, user: str) -> Told:
+        if not (route := re.fullmatch(r"/api/orders(?:/(.*))?", request.path)):
             return Told(404, {"error": "no such route"})
-        if asked.method == "POST":
-            return Told(201, self.order(asked.json["reference"], asked.json.get("quantity", 1), user))
-        name, begin = unquote(route[1] or ""), asked.query.get("reference", "")
-        meant = [one for one in self.orders if one["reference"].startswith(begin)]
-        meant = [one for one in meant if not name or name in (str(one["id"]), one["reference"])]
-        if name and not meant:
+        if request.method == "POST":
+            return Told(201, self.order(request.json["reference"], request.json.get("quantity", 1), user))
+        name, prefix = unquote(route[1] or ""), request.query.get("reference", "")
+        matches = [order for order in self.orders if order["reference"].startswith(prefix)]
+        matches = [order for order in matches if not name or name in (str(order["id"]), order["reference"])]
+        if name and not matches:
             return Told(404, {"error": f"no order {name}"})
-        if asked.method == "DELETE":
-            self.orders[:] = [one for one in self.orders if one not in meant]
+        if request.method == "DELETE":
+            self.orders[:] = [order for order in self.orders if order not in matches]
             return Told(204)
-        meant = [one for one in meant if one["user"] == user]
-        return Told(200, meant) if not name else Told(200, meant[0]) if meant else Told(404, {"error": "not yours"})
+        matches = [order for order in matches if order["user"] == user]
+        if not name:
+            return Told(200, matches)
+        return Told(200, matches[0]) if matches else Told(404, {"error": "not yours"})
 
 
 @contextmanager
 def opened() -> Iterator[Shop]:
-    """It answers one request at a time."""
-    shop, turn = Shop(), threading.Lock()
+    """Serve a new shop on a free loopback port. It handles one request at a time."""
+    shop, lock = Shop(), threading.Lock()
 
     class Handler(BaseHTTPRequestHandler):
         def answer(self) -> None:
             body = self.rfile.read(int(self.headers.get("content-length", 0)))
-            with turn:
-                shop.asked.append(asked := Asked(self.command, self.path, self.headers, body))
-                told = shop.hook(asked) or shop.answer(asked)
-                text = (told.body if isinstance(told.body, str) else json.dumps(told.body)).encode()
-            if told.status:
-                self.send_response(told.status)
-                for name, value in (("Content-Length", str(len(text))), *told.headers):
+            with lock:
+                shop.asked.append(request := Asked(self.command, self.path, self.headers, body))
+                response = shop.hook(request) or shop.answer(request)
+                text = (response.body if isinstance(response.body, str) else json.dumps(response.body)).encode()
+            if response.status:
+                self.send_response(response.status)
+                for name, value in (("Content-Length", str(len(text))), *response.headers):
                     self.send_header(name, value)
                 self.end_headers()
                 self.wfile.write(text)
@@ -203,7 +215,7 @@ def opened() -> Iterator[Shop]:
         do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_HEAD = answer  # noqa: N815
 
         def log_message(self, *_: object) -> None:
-            """Nothing."""
+            """Suppress the access log."""
 
     with served(Handler, None) as shop.port:
         yield shop

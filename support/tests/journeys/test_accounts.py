@@ -19,7 +19,7 @@ ACTIONS: dict[str, Any] = API | {
 
 
 def signed_in(lab: Lab) -> list[str]:
-    return [one.json["user"] for one in lab.shop.asked if one.path == "/api/login"]
+    return [request.json["user"] for request in lab.shop.asked if request.path == "/api/login"]
 
 
 def only_their_own(lab: Lab) -> None:
@@ -41,7 +41,7 @@ def test_the_second_account_is_renewed(lab: Lab) -> None:
     assert signed_in(lab) == ["clerk", "bob", "bob"]
 
 
-def test_nobody_is_where_the_profile_names_only_the_first(lab: Lab) -> None:
+def test_no_sign_in_is_renewed_if_the_profile_marks_only_the_first_account(lab: Lab) -> None:
     named = ACTIONS | {"signs in": API["signs in"] | {"sign_in": True}}
     scenario = going(lab, named, "looks", "signs in, signs out and signs in as Bob")
     lab.shop.sessions.clear()
@@ -67,7 +67,7 @@ def test_a_record_is_removed_by_the_account_that_wrote_it(lab: Lab, steps: list[
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 
-def test_so_are_those_of_its_traffic_whose_renewals_do_not_reach_the_second_account(lab: Lab) -> None:
+def test_traffic_records_are_removed_by_their_account_without_affecting_the_second(lab: Lab) -> None:
     only_their_own(lab)
     scenario = going(lab, ACTIONS)
     scenario.does("the customer", "signs out and signs in as Bob")

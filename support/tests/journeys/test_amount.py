@@ -42,7 +42,7 @@ def told(monkeypatch, actions, feature="", **site):
     return amount.lines(Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web}))[1:]
 
 
-def test_the_number_is_told_for_the_profile_and_for_each_own_journey(monkeypatch):
+def test_record_estimates_cover_the_profile_and_user_features(monkeypatch):
     actions = changed(API, ORDERS, values={"colour": "gold"}, query={"colour": "{colour}"})
     assert told(monkeypatch, actions, FEATURE, journey=JOURNEY) == [
         '  shop, "orders 1 ring": at most 12000, usually about 700',
@@ -50,7 +50,7 @@ def test_the_number_is_told_for_the_profile_and_for_each_own_journey(monkeypatch
     ]
 
 
-def test_a_write_without_a_ledger_counts_and_stays(monkeypatch):
+def test_a_write_without_read_back_is_counted_and_reported_as_not_removed(monkeypatch):
     (line,) = told(monkeypatch, changed(API, ORDERS, confirmed_by=None, undone_by=None), journey=JOURNEY)
     assert line.endswith("at most 12000, usually about 700; nothing removes them")
 
@@ -59,11 +59,11 @@ def test_by_default_the_limit_ends_no_scenario_early():
     assert Profile.model_fields["most_journeys"].default >= repeated.RATE * LONGEST_S + IN_RELEASE
 
 
-def test_nothing_is_told_where_nothing_is_written(monkeypatch):
+def test_no_estimate_is_printed_if_nothing_is_written(monkeypatch):
     assert told(monkeypatch, API) == []
 
 
-def test_the_observer_keeps_the_limit_and_the_ledger_is_then_not_green(lab):
+def test_reaching_the_attempt_limit_stops_traffic_and_the_ledger_does_not_pass(lab):
     scenario = lab.scenario_of(lab.profile(API, journey=JOURNEY).model_copy(update={"most_journeys": 12}))
     traffic = scenario.comes("writing")
     traffic.raise_rate_for_sample()
@@ -102,7 +102,7 @@ def test_a_list_is_not_fetched_for_each_session(lab):
         (140, 50, 3000, [340]),
     ],
 )
-def test_a_sample_grows_only_where_that_decides(monkeypatch, failed, percent, largest, awaited):
+def test_a_sample_grows_only_if_that_can_decide_the_verdict(monkeypatch, failed, percent, largest, awaited):
     made = [Attempt("writes", n, n, n, n, "fail" if n < failed else "ok") for n in range(300)]
     traffic, asked = Traffic(fake(attempts=lambda: made), "", "writes"), []
     monkeypatch.setattr(Traffic, "largest_sample", lambda *_: largest)

@@ -1,4 +1,4 @@
-"""Every form of `expect` and `keep` holds for a right answer and fails for a wrong one."""
+"""Every form of `expect` and `keep` passes for a correct response and fails for a wrong one."""
 
 from __future__ import annotations
 
@@ -51,7 +51,9 @@ def looks(lab: Lab, path: str, **more: Any) -> None:
         ("/html", "json", {}, {"$[*]": {"count": 0}}, "$[*]", "nothing there"),
     ],
 )
-def test_an_expectation(lab: Lab, path: str, key: str, right: Any, wrong: Any, expected: str, observed: str) -> None:
+def test_an_expectation_accepts_only_a_matching_response(
+    lab: Lab, path: str, key: str, right: Any, wrong: Any, expected: str, observed: str
+) -> None:
     looks(lab, path, expect={key: right})
     with pytest.raises(Broken) as broken:
         looks(lab, path, expect={key: wrong})
@@ -93,7 +95,7 @@ def test_an_expectation(lab: Lab, path: str, key: str, right: Any, wrong: Any, e
         ("$.typo", {"count": 0}, None),
     ],
 )
-def test_a_comparison(lab: Lab, path: str, right: Any, wrong: Any) -> None:
+def test_a_comparison_accepts_only_a_matching_value(lab: Lab, path: str, right: Any, wrong: Any) -> None:
     looks(lab, "/json", expect={"json": {path: right}})
     with pytest.raises(Broken) as raised:
         looks(lab, "/json", expect={"json": {path: wrong}})
@@ -117,7 +119,7 @@ def test_a_comparison(lab: Lab, path: str, right: Any, wrong: Any) -> None:
         ("/html", {"regex": r"rows/\d{1,2}"}, "rows/3", {"regex": "(x)?rows"}),
     ],
 )
-def test_a_value_that_is_kept(lab: Lab, path: str, right: Any, value: Any, wrong: Any) -> None:
+def test_keep_extracts_a_value_from_the_response(lab: Lab, path: str, right: Any, value: Any, wrong: Any) -> None:
     actions = {
         "looks": {"get": path, "values": VALUES, "keep": {"it": right}},
         "tells": {"post": "/kept", "json": ["{it}"]},

@@ -54,7 +54,7 @@ def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:
     assert difference.endswith('status 401: {"error": "[redacted] is wrong"}')
 
 
-def test_the_check_says_what_it_has_not_tried(lab: Lab) -> None:
+def test_profile_check_reports_what_it_has_not_tested(lab: Lab) -> None:
     def told(*actions: Any, **more: Any) -> str:
         system: Any = lab.scenario(*actions, **more).world.installation
         return _try_site(system)[1].rpartition("; ")[2]
@@ -73,12 +73,14 @@ def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:
     profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web, **stores})
     feature = parse_file(str(project_dir() / "features/web/what_it_depends_on.feature"))
     found = for_every_subject([feature], {"team": profile})
-    crashes = [next(step.name for step in one.walk_scenarios()[0].steps if step.step_type == "when") for one in found]
-    assert list(zip((subject_of(one).entry for one in found), crashes, strict=True)) == [
+    crashes = [
+        next(step.name for step in feature.walk_scenarios()[0].steps if step.step_type == "when") for feature in found
+    ]
+    assert list(zip((subject_of(feature).entry for feature in found), crashes, strict=True)) == [
         ("shop", 'the database "orders" that it uses crashes'),
         ("shop", 'the cache "sessions" that it uses crashes'),
         ("office", 'the database "users" that it uses crashes'),
         ("flyer", "the database or cache that it uses crashes"),
     ]
     assert [name for name in uses if about(profile, name).lacking("web.uses")] == ["flyer"]
-    assert len({one.name for one in found}) == len(found)
+    assert len({feature.name for feature in found}) == len(found)

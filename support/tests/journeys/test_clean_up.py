@@ -25,7 +25,7 @@ def signed_in(lab: Lab, actions: dict[str, Any]) -> Scenario:
 
 
 def left(lab: Lab) -> list[str]:
-    return [one["reference"] for one in lab.shop.orders]
+    return [order["reference"] for order in lab.shop.orders]
 
 
 def stored_but(lab: Lab, told: Told) -> None:
@@ -47,7 +47,7 @@ def test_each_record_is_removed_also_after_a_failure(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("actions", [API, FORMS])
-def test_a_customer_who_has_signed_out_signs_in_again_for_it(lab: Lab, actions: dict[str, Any]) -> None:
+def test_a_signed_out_customer_signs_in_again_for_clean_up(lab: Lab, actions: dict[str, Any]) -> None:
     leaves = {"post": "/logout", "then_send": {"Authorization": ""}}
     scenario = signed_in(lab, {**actions, "signs out": leaves})
     scenario.does("Ann", "orders 1 ring and signs out")
@@ -70,7 +70,7 @@ def test_what_the_scenario_has_removed_itself_counts_as_removed(lab: Lab, action
     assert (scenario.ends(), left(lab)) == ([], ["old"])
 
 
-def test_what_stays_is_told_with_its_prefix(lab: Lab) -> None:
+def test_leftover_records_are_reported_with_their_prefix(lab: Lab) -> None:
     scenario = signed_in(lab, API)
     scenario.does("Ann", "orders 1 ring")
     lab.shop.pages["DELETE /api/orders/2"] = Told(409, "shipped")
@@ -79,15 +79,15 @@ def test_what_stays_is_told_with_its_prefix(lab: Lab) -> None:
     assert error.endswith("status 409: shipped")
 
 
-def test_a_removal_that_lacks_a_value_is_told(lab: Lab) -> None:
+def test_a_removal_that_lacks_a_value_is_reported(lab: Lab) -> None:
     scenario = signed_in(lab, {**changed(API, ORDERS, keep=None), **LOOKS})
     scenario.does("Ann", "orders 1 ring")
     (error,) = scenario.ends()
-    assert error.endswith("nothing was kept for {order}")
+    assert error.endswith("no response has provided a value for {order}")
 
 
 @pytest.mark.parametrize("told", [Told(0), Told(500), Told(201, {})])
-def test_a_write_whose_answer_was_lost_is_removed_by_its_id(lab: Lab, told: Told) -> None:
+def test_a_write_whose_response_was_lost_is_removed_by_its_id(lab: Lab, told: Told) -> None:
     scenario = signed_in(lab, BY_ID)
     stored_but(lab, told)
     with pytest.raises(Broken):
@@ -98,7 +98,7 @@ def test_a_write_whose_answer_was_lost_is_removed_by_its_id(lab: Lab, told: Told
 
 @pytest.mark.parametrize("told", [Told(500), Told(409, {"id": 1}), Told(200, {"id": 1}), Told(201, {"id": ""})])
 @pytest.mark.parametrize("sentences", [["looks at an old order and orders 1 ring"], [*LOOKS, "orders 1 ring"]])
-def test_a_write_that_fails_removes_no_record_that_was_looked_at(lab: Lab, told: Told, sentences: list[str]) -> None:
+def test_a_failed_write_does_not_remove_a_record_that_was_only_read(lab: Lab, told: Told, sentences: list[str]) -> None:
     scenario = signed_in(lab, {**API, **LOOKS})
     lab.shop.pages["POST /api/orders"] = told
     for sentence in sentences[:-1]:
@@ -108,7 +108,7 @@ def test_a_write_that_fails_removes_no_record_that_was_looked_at(lab: Lab, told:
     assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
 
 
-def test_nor_does_a_write_of_several_steps_that_fails_before_it_keeps_its_own(lab: Lab) -> None:
+def test_a_multi_step_write_that_fails_before_getting_its_key_removes_nothing(lab: Lab) -> None:
     actions = {**changed(API, ORDERS, confirmed_by=None, undone_by=None), **LOOKS, "reserves": {"post": "/x"}}
     actions["buys"] = {"steps": ["reserves", "orders 1 ring"], "undone_by": "cancels the order"}
     scenario, lab.shop.pages["POST /x"] = signed_in(lab, actions), Told(500)
@@ -143,7 +143,7 @@ def test_traffic_is_removed_at_once_by_its_prefix(lab: Lab, *, in_the_loop: bool
 
 
 @pytest.mark.parametrize(("actions", "all_go"), [(BY_ID, True), (API, False)])
-def test_traffic_whose_answers_were_lost_does_not_fail_the_clean_up(lab: Lab, actions: Any, *, all_go: bool) -> None:
+def test_lost_responses_do_not_fail_the_clean_up(lab: Lab, actions: Any, *, all_go: bool) -> None:
     scenario = signed_in(lab, actions)
     scenario.repeats("Ann", "orders 1 ring")
     scenario.served()
@@ -162,7 +162,7 @@ def test_the_trial_of_a_journey_that_cannot_begin_is_removed(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("status", [0, 500])
-def test_a_website_that_is_down_is_not_asked_for_every_record(lab: Lab, status: int) -> None:
+def test_clean_up_gives_up_early_if_the_website_is_down(lab: Lab, status: int) -> None:
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
     scenario.served(25)
@@ -181,7 +181,7 @@ def test_a_wrong_path_does_not_count_as_removal(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("keeps", [True, False])
-def test_a_write_whose_answer_was_lost_is_removed_by_what_the_reading_action_keeps_or_told(
+def test_a_write_whose_response_was_lost_is_looked_up_and_removed_or_else_reported(
     lab: Lab, monkeypatch: pytest.MonkeyPatch, *, keeps: bool
 ) -> None:
     caveats: list[str] = []
@@ -191,4 +191,4 @@ def test_a_write_whose_answer_was_lost_is_removed_by_what_the_reading_action_kee
     with pytest.raises(Broken):
         scenario.does("Ann", "orders 1 ring")
     assert (scenario.ends(), len(left(lab))) == ([], 1 if keeps else 2)
-    assert [one.partition(" of ")[0] for one in caveats] == ([] if keeps else ["Up to 1 records"])
+    assert [caveat.partition(" of ")[0] for caveat in caveats] == ([] if keeps else ["Up to 1 records"])

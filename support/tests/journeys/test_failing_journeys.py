@@ -35,7 +35,7 @@ def test_a_journey_that_fails_now_and_then_ends_the_warm_up_and_is_cleaned_up(la
 )
 def test_no_fault_while_the_latest_writes_to_a_store_fail_or_hang(lab, last, count, told):
     made = [Attempt(DIRECT, seq, seq / 10, seq / 10, seq / 10 + 0.01, "ok") for seq in range(200 + count)]
-    made[200:] = [replace(one, outcome=last, error="timed out") for one in made[200:]]
+    made[200:] = [replace(attempt, outcome=last, error="timed out") for attempt in made[200:]]
     journal = Journal()
     journal.steady_since, journal.attempts = 0.0, lambda _="": made
     run = fake(journal=journal, read=lambda: journal, brake=lambda **_: None, stop=lambda _: journal)

@@ -21,23 +21,25 @@ def payments(lab, **pays):
     scenario.repeats("Ann", "pays")
     scenario.served()
     assert scenario.errors() == set()
-    return [one for one in lab.shop.asked if one.path.endswith("/pay")][-5:], lab.shop.last("POST /accounts").json
+    return [request for request in lab.shop.asked if request.path.endswith("/pay")][-5:], lab.shop.last(
+        "POST /accounts"
+    ).json
 
 
-def test_a_reference_is_new_for_each(lab):
+def test_each_attempt_sends_a_new_reference(lab):
     sent, account = payments(lab, post="/pay", json={"reference": "{id}"})
-    assert len({account, *(one.json["reference"] for one in sent)}) == 6
+    assert len({account, *(request.json["reference"] for request in sent)}) == 6
 
 
 @pytest.mark.parametrize("pays", [{"post": "/{id}/pay"}, {"post": "/pay", "json": {"account": "{id}"}}])
-def test_the_account_stays_and_the_key_is_new(lab, pays):
+def test_the_account_is_reused_but_the_idempotency_key_is_new(lab, pays):
     sent, account = payments(lab, **pays, headers=KEY)
-    assert all(account in one.path + one.body.decode() for one in sent)
-    assert len({one.headers["Idempotency-Key"] for one in sent}) == 5
+    assert all(account in request.path + request.body.decode() for request in sent)
+    assert len({request.headers["Idempotency-Key"] for request in sent}) == 5
 
 
 @pytest.mark.parametrize("key", ["{id}", "from-a-recording"])
-def test_one_key_for_all_is_refused(lab, key):
+def test_a_constant_idempotency_key_is_rejected(lab, key):
     with pytest.raises(Unknown) as raised:
         payments(lab, post="/{id}/pay", headers={"Idempotency-Key": key})
     explanation = raised.value.explanation

@@ -1,4 +1,4 @@
-"""A website that is also asked from the machine that runs holdfast. A second shop stands for its load balancer."""
+"""Probing a website from the host that runs holdfast too. A second fake shop acts as its load balancer."""
 
 import errno
 import json
@@ -57,7 +57,7 @@ def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, ba
     journal = going.stop()
 
     assert journal.planned_rates == {going.leading: 10, OUTSIDE: 10}, "together they keep most_per_second"
-    assert {one.probe for one in going.failures()} == {OUTSIDE}
+    assert {attempt.probe for attempt in going.failures()} == {OUTSIDE}
     assert (going.beside, len(set(going.titles.values()))) == ([OUTSIDE], 2)
     seen = served.statistics_of(going, served._of_groups(going, journal), since, 2, ())
     (complaint,) = served.turned_away_at_most(1).complaints(seen)
@@ -66,7 +66,7 @@ def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, ba
 
 
 @pytest.mark.process
-def test_beside_a_journey_only_pages_come_from_outside_and_the_ledger_is_whole(lab, balancer):
+def test_during_a_journey_the_host_only_fetches_pages_and_the_ledger_is_intact(lab, balancer):
     scenario = asking(lab, balancer, API)
     scenario.does("Ann", "signs in")
     scenario.repeats("Ann", "orders 1 ring")
@@ -80,7 +80,7 @@ def test_beside_a_journey_only_pages_come_from_outside_and_the_ledger_is_whole(l
 
 
 @pytest.mark.process
-def test_beside_them_a_customer_who_is_signed_out_is_noticed(lab, balancer):
+def test_a_sign_out_is_detected_while_the_host_probes_too(lab, balancer):
     scenario = asking(lab, balancer, API | {"looks": {"get": "/api/orders"}})
     scenario.does("Ann", "signs in")
     scenario.repeats("Ann", "looks")
@@ -91,7 +91,7 @@ def test_beside_them_a_customer_who_is_signed_out_is_noticed(lab, balancer):
 
 
 @pytest.mark.process
-def test_a_machine_that_does_not_get_the_page_is_unknown_and_starts_no_traffic(lab, balancer, monkeypatch):
+def test_a_host_that_cannot_fetch_the_page_is_inconclusive_and_starts_no_traffic(lab, balancer, monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "http://clerk:hidden@127.0.0.1:1")
     balancer.pages = {"GET /": Told(403)}
     with pytest.raises(Unknown) as told:
@@ -105,13 +105,13 @@ def test_a_machine_that_does_not_get_the_page_is_unknown_and_starts_no_traffic(l
 
 
 @pytest.mark.parametrize("why", ["no key", "in the cluster"])
-def test_nothing_is_sent_from_this_machine_unless_that_is_asked_for_and_of_use(lab, balancer, monkeypatch, why):
+def test_the_host_sends_nothing_unless_configured_and_outside_the_cluster(lab, balancer, monkeypatch, why):
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "192.0.2.1")
     monkeypatch.setattr(outside, "HostAgent", None)
     monkeypatch.setattr(outside, "attach_caveat", (caveats := []).append)
     scenario = lab.scenario() if why == "no key" else asking(lab, balancer)
     assert not scenario.comes("looking at pages").beside
-    assert ["--in-cluster" in one for one in caveats] == [True] * (why != "no key")
+    assert ["--in-cluster" in caveat for caveat in caveats] == [True] * (why != "no key")
 
 
 @pytest.mark.process
@@ -174,17 +174,17 @@ def test_the_journal_has_one_clock_and_waits_for_both_agents(both):
     both.host.attempt(0, 1.0, outcome="ok", status=200)
     both.host.write("mark", name="fault", at=-48.5)
     both.host.write("end", at=-47.0, reason="over")
-    assert [one.start for one in both.run.attempts(OUTSIDE)] == [1001.0]
+    assert [attempt.start for attempt in both.run.attempts(OUTSIDE)] == [1001.0]
     assert (journal.marks, journal.end_reason) == ({"fault": 1002.0}, "over")
 
 
 @pytest.mark.parametrize(("most", "inner", "host"), [(300, 200, 100), (40, 20, 20), (0, 0, 10)])
-def test_the_agents_share_what_is_allowed(both, most, inner, host):
+def test_the_agents_share_the_request_limit(both, most, inner, host):
     both.run.allow(most)
-    assert [one.calls[-1][1]["most"] for one in (both.inner, both.host)] == [inner, host]
+    assert [agent.calls[-1][1]["most"] for agent in (both.inner, both.host)] == [inner, host]
 
 
-def test_the_brake_of_one_agent_stops_the_other(both):
+def test_an_emergency_stop_of_one_agent_stops_the_other(both):
     seen = {"probe": OUTSIDE, "failed": 9, "of": 9, "error": "", "well_at_first": True, "ever_served": True}
     both.host.write("braked", at=0.0, **seen)
     assert both.run.read().braked.probe == OUTSIDE
@@ -195,7 +195,7 @@ def test_each_agent_has_slow_phases_of_its_own(both):
     both.inner.write("paced", at=1002.0, rates={"looks": 5}, slowed_at=1001.0, raised_at=None)
     both.host.write("paced", at=-46.0, rates={OUTSIDE: 5}, slowed_at=-47.0, raised_at=None)
     both.host.write("paced", at=-40.0, rates={OUTSIDE: 10}, slowed_at=None, raised_at=None)
-    phases = [(one.of, one.start, one.end) for one in both.run.read().slow_phases]
+    phases = [(phase.of, phase.start, phase.end) for phase in both.run.read().slow_phases]
     assert phases == [(["looks"], 1001.0, float("inf")), ([OUTSIDE], 1003.0, 1010.0)]
 
 
@@ -216,7 +216,7 @@ def test_a_process_that_has_died_leaves_no_verdict(both):
         ((0, 0), f"[Errno {errno.ENETUNREACH}] for IPv6, [Errno {errno.ECONNREFUSED}] for IPv4", False),
     ],
 )
-def test_an_outage_of_this_machine_s_network_is_none_of_the_website(both, api_silent, error, ours):
+def test_a_network_outage_on_the_host_is_not_website_downtime(both, api_silent, error, ours):
     both.run.mark("fault")
     both.network._beats += [at / 2 for at in range(1, 27) if not api_silent[0] < at / 2 < api_silent[1]]
     both.now = 13.0
@@ -232,7 +232,7 @@ def test_an_outage_of_this_machine_s_network_is_none_of_the_website(both, api_si
 
 
 @pytest.mark.parametrize("slept", [0.0, 40.0])
-def test_a_machine_that_was_suspended_has_not_watched_the_website(both, slept):
+def test_a_suspended_host_does_not_count_as_observing(both, slept):
     """Its monotonic clock has stood still, so its own lines show no gap."""
     both.host.attempt(0, time.monotonic(), outcome="ok", status=200)
     both.inner.write("mark", name="fault", at=time.monotonic() + both.inner.ahead + slept)
@@ -248,7 +248,7 @@ def test_a_firewall_that_blocks_this_machine_is_no_outage(both, status, inside, 
     assert ("firewall" in both.run.read().doubt) is ours
 
 
-def test_only_an_answer_of_the_api_server_is_a_beat(monkeypatch):
+def test_only_a_response_from_the_api_server_counts_as_a_heartbeat(monkeypatch):
     monkeypatch.setattr(host_network, "_BEAT_S", 0.001)
     calls, over = [], threading.Event()
 
@@ -277,7 +277,7 @@ def test_only_an_answer_of_the_api_server_is_a_beat(monkeypatch):
         ({"from_outside": "http://192.0.2.7", "url": "http://shop:8080"}, "http://192.0.2.7", "192.0.2.7"),
     ],
 )
-def test_where_this_machine_connects_and_under_which_name(keys, base, name):
+def test_the_host_connects_to_the_configured_address_and_name(keys, base, name):
     found, site = Web.model_validate({"url": "https://shop.test", **keys}).seen_from_outside()
     assert (found, site.host) == (base, name)
 
@@ -286,7 +286,7 @@ def test_where_this_machine_connects_and_under_which_name(keys, base, name):
     "value",
     [True, "shop.test", "https://shop.test/start", "https://a:b@shop.test", "http://x:y", 1, "yes", "http://shop:80"],
 )
-def test_what_this_machine_cannot_ask_is_a_mistake(value):
+def test_an_address_that_the_host_cannot_use_is_a_profile_error(value):
     with pytest.raises(ValidationError, match="from_outside"):
         Web.model_validate({"url": "http://shop", "from_outside": value})
 
@@ -320,7 +320,7 @@ BY_ADDRESS, BY_SERVICE, BY_NODES = {"address": IP}, {"url": "http://shop"}, {}
         (BY_NODES, {("services", "projectcontour"): [service("envoy")]}, ""),
     ],
 )
-def test_a_balancer_that_the_observer_skips_is_named_with_the_key(keys, objects, told):
+def test_from_outside_is_suggested_if_the_observer_bypasses_a_balancer(keys, objects, told):
     def listed(kind, namespace):
         if (kind, namespace) not in objects:
             raise ApiError(403, "forbidden", "")
@@ -333,4 +333,4 @@ def test_a_balancer_that_the_observer_skips_is_named_with_the_key(keys, objects,
     system.observer = SimpleNamespace(ask_dns=lambda _: [IP])
     found = skipped_balancer(system)
     assert found.startswith(told) if told else not found
-    assert ["`from_outside`" in one for one in outside.try_out(system)] == [True] * bool(told)
+    assert ["`from_outside`" in message for message in outside.try_out(system)] == [True] * bool(told)

@@ -1,4 +1,4 @@
-"""Only an answer of a GraphQL server is a success of a GraphQL request."""
+"""A GraphQL request succeeds only if it gets a GraphQL response."""
 
 from __future__ import annotations
 

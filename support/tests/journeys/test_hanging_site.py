@@ -30,13 +30,13 @@ def queries(scenario, monkeypatch):
     observer, asked = scenario.world.installation.observer, []
     ask = observer.ask
     monkeypatch.setattr(
-        observer, "ask", lambda one, within: (one["sessions"] and asked.append(one)) or ask(one, within)
+        observer, "ask", lambda query, within: (query["sessions"] and asked.append(query)) or ask(query, within)
     )
     return asked
 
 
 @pytest.mark.parametrize("silence", [Told(0), Told(504)])
-def test_a_few_requests_show_it_and_what_stays_is_named(lab, monkeypatch, silence):
+def test_a_hang_is_detected_after_a_few_requests_and_leftovers_are_reported(lab, monkeypatch, silence):
     scenario = has_written(lab)
     asked, lab.shop.hook = queries(scenario, monkeypatch), lambda _: silence
     with raises_explained(Unknown, headline="could not be read"):
@@ -51,7 +51,7 @@ def test_a_few_requests_show_it_and_what_stays_is_named(lab, monkeypatch, silenc
 def test_a_website_that_hangs_only_under_concurrent_removals_is_cleaned_up(lab, monkeypatch):
     scenario = has_written(lab)
     asked = queries(scenario, monkeypatch)
-    lab.shop.hook = lambda one: Told(504) if one.method == "DELETE" and asked[-1]["at_once"] > 1 else None
+    lab.shop.hook = lambda request: Told(504) if request.method == "DELETE" and asked[-1]["at_once"] > 1 else None
     assert (scenario.ends(), left(lab)) == ([], ["old"])
 
 
@@ -59,9 +59,9 @@ def test_after_ctrl_c_requests_have_little_time_and_a_healthy_website_is_cleaned
     scenario = has_written(lab)
     asked = queries(scenario, monkeypatch)
     monkeypatch.setattr(interrupts, "is_stopping", lambda: True)
-    monkeypatch.setattr("holdfast.journeys.customer._HASTY_S", 9.0)  # the host may be slow
+    monkeypatch.setattr("holdfast.journeys.customer._INTERRUPTED_TIMEOUT_S", 9.0)  # the host may be slow
     assert (scenario.ends(), left(lab)) == ([], ["old"])
-    assert {step["timeout_s"] for one in asked for step in one["steps"]} == {9.0}
+    assert {step["timeout_s"] for query in asked for step in query["steps"]} == {9.0}
 
 
 @pytest.mark.parametrize(("stopping", "store", "ends"), [(True, [], True), (False, [], False), (True, ["down"], False)])
@@ -82,8 +82,10 @@ def test_after_ctrl_c_a_store_is_waited_for_and_a_website_is_not(monkeypatch, st
 
 def test_a_website_that_fails_now_and_then_is_read_and_cleaned_up(lab):
     scenario = has_written(lab)
-    failures = {(method, one): times for method in ("GET", "DELETE") for times, one in enumerate(left(lab)[-3:], 1)}
-    references = {f"/api/orders/{one['id']}": one["reference"] for one in lab.shop.orders}
+    failures = {
+        (method, reference): times for method in ("GET", "DELETE") for times, reference in enumerate(left(lab)[-3:], 1)
+    }
+    references = {f"/api/orders/{order['id']}": order["reference"] for order in lab.shop.orders}
 
     def flaky(asked):
         which = asked.method, asked.query.get("reference") or references.get(asked.path)

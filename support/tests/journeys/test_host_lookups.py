@@ -54,7 +54,7 @@ def site(monkeypatch):
         made.loop.close()
 
 
-def test_a_resolver_that_hangs_is_no_outage_and_is_asked_once(site):
+def test_a_hanging_resolver_is_not_an_outage_and_is_queried_once(site):
     assert site.ask() == 200
     site.answering.clear()
     before = site.lookups
@@ -62,7 +62,7 @@ def test_a_resolver_that_hangs_is_no_outage_and_is_asked_once(site):
     assert site.lookups <= before + 1
 
 
-def test_a_resolver_that_stays_silent_is_named_by_its_errno(site, monkeypatch):
+def test_a_resolver_timeout_is_reported_with_its_errno(site, monkeypatch):
     assert site.ask() == 200
     site.answering.clear()
     assert site.ask() == 200
@@ -70,7 +70,7 @@ def test_a_resolver_that_stays_silent_is_named_by_its_errno(site, monkeypatch):
     assert f"[Errno {socket.EAI_AGAIN}]" in site.ask()
 
 
-def test_a_name_that_has_gone_is_not_hidden_and_may_return(site):
+def test_a_deleted_dns_name_is_reported_and_can_resolve_again(site):
     assert site.ask() == 200
     site.error = socket.EAI_NONAME
     assert site.comes_to("no address")

@@ -1,4 +1,4 @@
-"""What a run leaves in an application is recorded before it is written, and named until somebody ends that."""
+"""Test data is registered before it is written, and reported as left over until it is removed or dismissed."""
 
 import json
 import re
@@ -35,20 +35,20 @@ def leave(cluster, prefix, run="r1", namespace="x", count=3):
 
 
 @pytest.mark.parametrize("how", ["does", "repeats"])
-def test_the_record_is_there_before_the_first_write_and_gone_after_the_clean_up(lab, how):
+def test_the_leftover_entry_exists_from_before_the_first_write_until_clean_up(lab, how):
     scenario, seen = signed_in(lab, API), []
     lab.shop.hook = lambda asked: seen.append(notices(lab)) if asked.line == "POST /api/orders" else None
     getattr(scenario, how)("Ann", "orders 1 ring")
     (notice,) = seen[0]
     assert re.sub(r"\(.*UTC\)", "(then)", notice) == (
         'Test data in the website "shop" of the namespace x, left by the killed run r7 (then): about 1 records of '
-        f'"orders 1 ring", whose names begin with {(prefix := left(lab)[1][:10])}. Remove them as the action '
-        f'"cancels the order" does. `holdfast status --forget {prefix}` ends this notice.'
+        f'"orders 1 ring", whose names begin with {(prefix := left(lab)[1][:10])}. Remove them with the requests of '
+        f'the action "cancels the order". `holdfast status --forget {prefix}` ends this notice.'
     )
     assert (scenario.ends(), left(lab), notices(lab)) == ([], ["old"], [])
 
 
-def test_the_count_of_a_killed_run_s_traffic_encloses_what_is_there(lab):
+def test_the_estimate_for_a_killed_run_bounds_the_actual_record_count(lab):
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
     scenario.served(10)
@@ -69,7 +69,7 @@ def test_the_short_form_of_a_write_is_named_by_its_key_in_the_profile(lab):
 
 
 @pytest.mark.parametrize("why", ["no undo", "refused", "kept on purpose", "answers lost"])
-def test_what_a_run_that_ends_has_not_removed_is_named_with_its_number(lab, why):
+def test_a_finished_run_reports_how_many_records_it_has_not_removed(lab, why):
     scenario = signed_in(lab, changed(API, ORDERS, undone_by=None) if why == "no undo" else API)
     scenario.repeats("Ann", "orders 1 ring")
     scenario.served()
@@ -109,7 +109,7 @@ def test_the_notice_names_undone_by_and_not_the_last_of_its_steps(lab):
     actions = changed(API, ORDERS, undone_by="withdraws the order")
     actions["withdraws the order"] = {"steps": ["sees the order", "cancels the order"]}
     signed_in(lab, actions).does("Ann", "orders 1 ring")
-    assert 'as the action "withdraws the order" does' in notices(lab)[0]
+    assert 'with the requests of the action "withdraws the order"' in notices(lab)[0]
 
 
 def test_a_write_that_was_refused_leaves_no_record(lab):
@@ -120,7 +120,7 @@ def test_a_write_that_was_refused_leaves_no_record(lab):
     assert (scenario.ends(), notices(lab)) == ([], [])
 
 
-def test_a_record_holds_no_secret_and_is_short(lab):
+def test_a_leftover_entry_is_short_and_has_no_secret(lab):
     REDACTOR.register("a-secret-in-a-sentence")
     data = lab.scenario(API).world.installation.left_data
     data.expect(Leftover("here", f"a-secret-in-a-sentence {'x' * 5000}", "hf1", ""))
@@ -128,7 +128,7 @@ def test_a_record_holds_no_secret_and_is_short(lab):
     assert ("hf1" in stored, "a-secret" in stored, len(stored) < 2000) == (True, False, True)
 
 
-def test_a_record_that_cannot_be_written_is_told(lab, monkeypatch):
+def test_a_failure_to_save_a_leftover_entry_is_reported(lab, monkeypatch):
     def refuse(*_):
         raise ApiError(403, "Forbidden", "by a policy")
 
@@ -140,7 +140,7 @@ def test_a_record_that_cannot_be_written_is_told(lab, monkeypatch):
 
 
 @pytest.mark.parametrize("killed", [False, True])
-def test_a_run_at_work_is_not_reported_and_one_that_was_killed_just_now_is(monkeypatch, killed):
+def test_a_killed_run_is_reported_but_an_active_run_is_not(monkeypatch, killed):
     cluster = ConfigMaps()
     (run := Presence(cluster, "r1")).renew()
     leave(cluster, "hf1")
@@ -157,7 +157,7 @@ def test_a_run_at_work_is_not_reported_and_one_that_was_killed_just_now_is(monke
     assert leftovers.forget(cluster, "x", lambda _: True) == killed
 
 
-def test_records_are_bounded_summed_up_and_apart_for_each_namespace():
+def test_leftover_entries_are_capped_aggregated_and_separate_per_namespace():
     cluster = ConfigMaps()
     leave(cluster, "theirs", namespace="y")
     for number in range(leftovers.MOST + 5):
@@ -169,7 +169,7 @@ def test_records_are_bounded_summed_up_and_apart_for_each_namespace():
     assert ("theirs" in ours, "theirs" in theirs, "hf005" in theirs) == (False, True, False)
 
 
-def test_status_names_them_on_an_existing_cluster_until_they_are_forgotten(monkeypatch, capsys):
+def test_status_lists_leftovers_on_an_existing_cluster_until_dismissed(monkeypatch, capsys):
     cluster = ConfigMaps()
     cluster.list = lambda *_, **__: []  # no fault is active
     monkeypatch.setattr(agents, "open_observer", lambda _: [])
@@ -190,7 +190,7 @@ def test_status_names_them_on_an_existing_cluster_until_they_are_forgotten(monke
     assert (named("all"), named()) == ([], [])
 
 
-def test_a_store_ends_only_its_own_notices(lab):
+def test_a_store_clears_only_its_own_notices(lab):
     stores = dict.fromkeys(("orders", "users"), fake(noun="database"))
 
     def of(subject, run):
@@ -206,5 +206,5 @@ def test_a_store_ends_only_its_own_notices(lab):
     for end in ends:
         end()
     of("orders", "uninstall").swept("tables", -60.0, prefix="a-")
-    told = [re.search(r'the store "(\w+)".* begin with (.*?)\. ', one).groups() for one in notices(lab)]
+    told = [re.search(r'the store "(\w+)".* begin with (.*?)\. ', notice).groups() for notice in notices(lab)]
     assert sorted(told) == [("orders", "b-1"), ("users", "a-2")]

@@ -1,4 +1,4 @@
-"""Mistakes in actions and in their sentences are told before anything runs; the manual's examples have none."""
+"""Errors in actions and steps are reported before anything runs. The manual's examples have none."""
 
 from __future__ import annotations
 
@@ -51,20 +51,20 @@ behave.when("the robot {how:Action}")(lambda context, how: None)
 """
 # Steps, and what is told of the last one.
 WRONG = {
-    "When a customer cancels the order": 'needs {order}, which no earlier step has kept or given: "orders {pieces} r',
+    "When a customer cancels the order": 'needs {order}, which no earlier step has set: "orders {pieces} r',
     "Given again and again Ann orders 1 ring\nThen Ann cancels the order": '"cancels the order" needs {order}',
     "When a customer drafts": '"cancels the order" needs {order}',
     "When Ann paints\n| color |\n| red |": "column \"color\", which the action does not use (did you mean 'colour'?)",
     "When Ann paints\n| colour |": "the table has no row",
-    "When Ann orders 1 ring\n| pieces |\n| 2 |": "the sentence gives that value already",
-    "Then Ann orders 1 ring within 5 seconds": "writes, so it cannot be repeated",
-    "When Ann signs in and tries bob": "can only be filled in from the sentence",
+    "When Ann orders 1 ring\n| pieces |\n| 2 |": "the text of the step already sets that value",
+    "Then Ann orders 1 ring within 5 seconds": "writes data, so it cannot be retried",
+    "When Ann signs in and tries bob": "must be set in the step's text",
     "When the leading database crashes": "is a shipped sentence, too",
 }
 
 
 def holdfast(folder: Path, *words: str) -> tuple[int, str]:
-    variables = {name: one for name, one in os.environ.items() if not name.startswith("HOLDFAST_")}
+    variables = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
     variables["KUBECONFIG"] = str(folder / "no-cluster")
     command = [sys.executable, "-m", "holdfast.cli", *words]
     ran = forked.run(command, cwd=folder, env=variables)
@@ -81,7 +81,7 @@ def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def profile(folder: Path, more: str = "{}") -> str:
-    whole = yaml.safe_load(AROUND + next(one for one in blocks(MANUAL, "yaml") if "actions:" in one))
+    whole = yaml.safe_load(AROUND + next(block for block in blocks(MANUAL, "yaml") if "actions:" in block))
     whole["web"]["shop"]["actions"] |= yaml.safe_load(more)
     (folder / "holdfast.yaml").write_text(yaml.safe_dump(whole, sort_keys=False))
     return str(folder / "holdfast.yaml")
@@ -104,7 +104,7 @@ def test_a_fault_of_the_first_website_does_not_test_the_journey_of_another(made:
     (made / "holdfast.yaml").write_text(yaml.safe_dump(whole, sort_keys=False))
     wrong = ["a new version is released", "an instance of the website is shut down"]
     faults = [*wrong, "a new version of the forum is released", "the leading database crashes"]
-    scenarios = (f"@disruptive\nScenario: {one}\nGiven again and again Ann posts\nWhen {one}\n" for one in faults)
+    scenarios = (f"@disruptive\nScenario: {fault}\nGiven again and again Ann posts\nWhen {fault}\n" for fault in faults)
     (made / "features/two.feature").write_text("".join(["Feature: Two\n", *scenarios]))
     code, told = holdfast(made, "test", "--dry-run", "features/two.feature")
     (made / "features/two.feature").unlink()
@@ -112,7 +112,7 @@ def test_a_fault_of_the_first_website_does_not_test_the_journey_of_another(made:
     assert 'the first website, "shop", but the customers use "board". Put that first' in told
 
 
-def test_a_dry_run_tells_each_step_that_could_not_be_done(made: Path) -> None:
+def test_a_dry_run_reports_each_invalid_step(made: Path) -> None:
     profile(made, more=f"{MORE}database crashes: {{get: /x}}")
     text, wanted = "Feature: Wrong\n", {}
     for number, (steps, why) in enumerate(WRONG.items()):
@@ -126,7 +126,7 @@ def test_a_dry_run_tells_each_step_that_could_not_be_done(made: Path) -> None:
     assert [why for line, why in wanted.items() if why not in found[line]] == []
 
 
-def test_a_sentence_that_is_almost_an_action_is_told_that_action(made: Path) -> None:
+def test_a_misspelt_step_suggests_the_closest_action(made: Path) -> None:
     profile(made)
     steps = "When the new customer signs in\nGiven a customer orders 1 ring again and again"
     (made / "features/near.feature").write_text(f"Feature: Near\nScenario: One\n{steps}\n")
@@ -142,7 +142,7 @@ def test_the_actions_are_listed(made: Path) -> None:
     assert (code, "SiteAction is one of\n    signs in\n    orders {pieces} ring(s)\n" in told) == (0, True), told
 
 
-def test_the_check_tells_a_mistake_without_a_cluster(made: Path) -> None:
+def test_profile_check_reports_an_error_without_a_cluster(made: Path) -> None:
     profile(made, more="pays: {post: '/pay/{ordr}'}")
     code, told = holdfast(made, "profile", "check")
     assert (code, "'pays' uses {ordr}" in told, "did you mean 'order'" in told) == (ExitCode.USAGE, True, True), told
@@ -186,7 +186,7 @@ def test_the_check_tells_a_mistake_without_a_cluster(made: Path) -> None:
         ("x {a: {get: /a}", "is no sentence"),
     ],
 )
-def test_a_mistake_in_an_action(tmp_path: Path, action: str, told: str) -> None:
+def test_an_invalid_action_is_rejected(tmp_path: Path, action: str, told: str) -> None:
     with pytest.raises(Refusal) as refusal:
         load_profile(profile(tmp_path, more=action))
     assert told in str(refusal.value).replace(str(tmp_path), "")
@@ -202,7 +202,7 @@ def test_a_mistake_in_an_action(tmp_path: Path, action: str, told: str) -> None:
         ({"write": {"path": "/{id}", "read": "/{id}"}}, "keep one of the two"),
     ],
 )
-def test_a_mistake_in_a_website(tmp_path: Path, change: dict[str, Any], told: str) -> None:
+def test_an_invalid_website_is_rejected(tmp_path: Path, change: dict[str, Any], told: str) -> None:
     whole = yaml.safe_load(Path(file := profile(tmp_path)).read_text())
     whole["web"]["shop"] |= change
     Path(file).write_text(yaml.safe_dump(whole))
@@ -231,7 +231,7 @@ def typed(folder: Path, action: str) -> str:
         "{get: /a, expect: {json: {$.a: {id}}}}",
     ],
 )
-def test_a_value_that_has_lost_its_quotes(tmp_path: Path, action: str) -> None:
+def test_a_value_with_missing_quotes_is_rejected(tmp_path: Path, action: str) -> None:
     with pytest.raises(Refusal, match="in quotes, as in"):
         load_profile(typed(tmp_path, action))
 

@@ -21,23 +21,23 @@ EACH = "signs in and orders 1 ring"
 
 
 def numbers(told: dict[str, Any]) -> list[int]:
-    return [json.loads(one)[1] for one in told["facts"]]
+    return [json.loads(fact)[1] for fact in told["facts"]]
 
 
-def test_they_are_kept_until_later_ones_are_asked_for(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_facts_are_kept_until_later_ones_are_requested(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(private, "_PIECE", 150)
     held = PrivateFacts("mine")
     for seq in range(3):
         held.add("writes", seq, {"0": "x" * 100})
     answers = [held.fetch("mine", start) for start in (0, 0, 2, 3, 0)]
-    assert [(numbers(one), one["more"]) for one in answers] == [
+    assert [(numbers(response), response["more"]) for response in answers] == [
         *[([0, 1], True)] * 2,
         ([2], False),
         *[([], False)] * 2,
     ]
 
 
-def test_another_key_gets_none_and_takes_none_away(lab: Lab) -> None:
+def test_a_wrong_key_neither_reads_nor_discards_facts(lab: Lab) -> None:
     scenario = going(lab, API, EACH, "")
     run = scenario.world.traffic.run
     for key in ("", "another"):
@@ -50,7 +50,7 @@ def test_the_journal_has_only_the_outcomes(lab: Lab, monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(private, "_PIECE", 1)
     scenario = going(lab, FORMS, EACH, "")
     journal = scenario.world.traffic.stop()
-    assert {json.dumps(one.facts) for one in journal.attempts()} == {'{"0": "ok"}'}
+    assert {json.dumps(attempt.facts) for attempt in journal.attempts()} == {'{"0": "ok"}'}
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 
@@ -77,7 +77,7 @@ def test_after_a_restart_the_clean_up_says_what_is_left(lab: Lab) -> None:
     written, traffic = len(lab.shop.orders), scenario.world.traffic
     with real_agent(lab.folder) as lab.cluster._port:
         traffic.journal = traffic.run.read()
-        with raises_explained(Unknown, headline="records cannot.*looked"):
+        with raises_explained(Unknown, headline="records cannot be read back"):
             scenario.ledger()
         (error,) = scenario.ends()
     assert 0 < len(lab.shop.orders) < written

@@ -1,4 +1,4 @@
-"""The ledger against websites that give keys again, page their lists, add to records or show them late."""
+"""The ledger's verdicts for websites that reuse keys, paginate lists, extend records or show them late."""
 
 import itertools
 from dataclasses import replace
@@ -38,7 +38,7 @@ def stopped(lab, actions, attempts=5):
     return scenario
 
 
-def test_a_key_that_is_given_again_is_a_loss(lab):
+def test_a_reused_key_reveals_a_lost_write(lab):
     scenario = going(lab, NAMELESS)
 
     def goes_back(_):
@@ -59,7 +59,7 @@ def test_a_key_that_all_writes_share_proves_nothing(lab):
     with pytest.raises(Unknown) as raised:
         scenario.ledger()
     explanation = raised.value.explanation
-    assert "the same thing" in explanation.headline
+    assert "the same request" in explanation.headline
     assert "orders 2 rings" in explanation.remedies[0]
 
 
@@ -68,18 +68,18 @@ def test_the_record_that_has_the_key_of_a_lost_one_is_not_removed(lab):
     of(lab, 1)[0]["reference"] = "of a real customer"
     with raises_explained(Broken, headline="1 is missing"):
         read_back.demand_all_there(scenario.world)
-    assert (scenario.ends(), [one["reference"] for one in lab.shop.orders]) == ([], ["of a real customer"])
+    assert (scenario.ends(), [order["reference"] for order in lab.shop.orders]) == ([], ["of a real customer"])
 
 
 PAGES = {
     "newest first": lambda rows: rows[-4:],
     "oldest first": lambda rows: rows[:4],
-    "by name": lambda rows: sorted(rows, key=lambda one: one["reference"])[-4:],
+    "by name": lambda rows: sorted(rows, key=lambda order: order["reference"])[-4:],
 }
 
 
 @pytest.mark.parametrize("order", PAGES)
-def test_what_a_page_of_a_list_lacks_is_not_called_lost(lab, order):
+def test_a_record_missing_from_a_paginated_list_is_not_declared_lost(lab, order):
     shown_as(lab, PAGES[order])
     scenario = stopped(lab, LISTED)
     with pytest.raises(Unknown) as raised:
@@ -90,7 +90,7 @@ def test_what_a_page_of_a_list_lacks_is_not_called_lost(lab, order):
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 
-def test_a_second_copy_on_such_a_page_is_still_red(lab, monkeypatch):
+def test_a_duplicate_in_a_paginated_list_still_fails(lab, monkeypatch):
     monkeypatch.setattr(read_back, "_LAGGING_S", 0.0)
     shown_as(lab, PAGES["newest first"])
     scenario = stopped(lab, LISTED)
@@ -102,7 +102,7 @@ def test_a_second_copy_on_such_a_page_is_still_red(lab, monkeypatch):
     assert "missing" not in explanation.headline
 
 
-def test_a_list_with_room_proves_the_loss_of_its_newest(lab):
+def test_a_list_that_is_not_full_proves_the_loss_of_its_newest_record(lab):
     scenario = stopped(lab, LISTED)
     del lab.shop.orders[-2:]
     assert len(scenario.ledger().lost) == 2
@@ -110,16 +110,16 @@ def test_a_list_with_room_proves_the_loss_of_its_newest(lab):
 
 
 def html(rows):
-    cells = (f'<tr><td>{one["reference"]}</td><td><a href="{one.get("invoice")}">x</a></td></tr>' for one in rows)
+    cells = (f'<tr><td>{order["reference"]}</td><td><a href="{order.get("invoice")}">x</a></td></tr>' for order in rows)
     return f"<table>{''.join(cells)}</table>"
 
 
 @pytest.mark.parametrize("page", [list, html])
-def test_a_record_that_repeats_its_id_is_one_and_its_copy_a_second(lab, page):
+def test_a_repeated_id_within_a_record_is_distinguished_from_a_duplicate(lab, page):
     shown_as(lab, page)
     scenario = stopped(lab, changed(API, "sees the order", expect={"contains": "{id}"}))
-    for one in lab.shop.orders[2:]:
-        one["invoice"] = f"/invoices/{one['reference']}.pdf"
+    for order in lab.shop.orders[2:]:
+        order["invoice"] = f"/invoices/{order['reference']}.pdf"
     assert wrong(scenario.ledger()) == {}
     lab.shop.orders += of(lab, 3)
     assert wrong(scenario.ledger()) == {"doubled": ["writes-000003"]}
@@ -133,8 +133,8 @@ def test_copies_of_all_records_are_not_taken_for_growth(lab):
 
 
 @pytest.mark.parametrize(("path", "decides"), [("$[?@.quantity == 2]", True), ("$[0].lines", False)])
-def test_a_count_of_the_records_decides(lab, path, decides):
-    shown_as(lab, lambda rows: [{**one, "lines": ["ring"]} for one in rows])
+def test_an_expected_count_decides_whether_a_record_is_duplicated(lab, path, decides):
+    shown_as(lab, lambda rows: [{**order, "lines": ["ring"]} for order in rows])
     scenario = stopped(lab, changed(API, "sees the order", expect={"json": {path: {"count": 1}}}))
     lab.shop.orders.append({**of(lab, 1)[0], "quantity": 0})
     assert scenario.ledger().clean is decides
@@ -165,7 +165,7 @@ def test_late_writes_are_not_lost(lab, monkeypatch, hidden):
     ]
 
 
-def test_those_that_never_appear_are(lab, monkeypatch):
+def test_writes_that_never_appear_are_lost(lab, monkeypatch):
     with pytest.raises(Broken) as raised:
         appearing(lab, monkeypatch, stopped(lab, API), [6, 4, 2])
     explanation = raised.value.explanation
@@ -174,7 +174,7 @@ def test_those_that_never_appear_are(lab, monkeypatch):
     assert "`wait_s`" in explanation.details[-1].text
 
 
-def test_nothing_is_known_when_they_are_still_appearing_at_the_end(lab, monkeypatch):
+def test_the_result_is_inconclusive_if_writes_are_still_appearing_at_the_end(lab, monkeypatch):
     def two_looks(_, look, *__, **___):
         look(None)
         look(None)

@@ -54,21 +54,21 @@ def once(lab: Lab, **action: Any) -> None:
 @pytest.mark.parametrize("how", SIGN_INS)
 def test_a_customer_signs_in_orders_and_sees_the_order(lab: Lab, how: str) -> None:
     scenario = lab.scenario(SIGN_INS[how])
-    with raises_explained(Broken, headline="not work.*orders 2 rings"):
+    with raises_explained(Broken, headline="action failed.*orders 2 rings"):
         scenario.does("a customer", "orders 2 rings")
     scenario.does("the customer", "signs in, orders 2 rings and sees the order")
-    assert [(one["user"], str(one["quantity"])) for one in lab.shop.orders] == [("clerk", "2")]
+    assert [(order["user"], str(order["quantity"])) for order in lab.shop.orders] == [("clerk", "2")]
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 
 @pytest.mark.parametrize("how", SIGN_INS)
-def test_a_sign_in_that_is_refused_is_unknown(lab: Lab, how: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_rejected_sign_in_is_inconclusive(lab: Lab, how: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(PASSWORDS, "clerk", "another one")
-    with raises_explained(Unknown, headline="tests.*not sign in"):
+    with raises_explained(Unknown, headline="holdfast could not sign in"):
         lab.scenario(SIGN_INS[how]).does("a customer", "signs in")
 
 
-def test_a_sign_in_that_the_website_fails_at_is_broken(lab: Lab) -> None:
+def test_a_server_error_at_sign_in_breaks_the_promise(lab: Lab) -> None:
     lab.shop.pages["POST /api/login"] = Told(500, "oops")
     with raises_explained(Broken, observation="status 500: oops"):
         lab.scenario(API).does("a customer", "signs in")
@@ -121,14 +121,14 @@ def test_a_write_with_basic_authentication_is_no_sign_in(lab: Lab) -> None:
         ({}, "", ""),
     ],
 )
-def test_what_is_sent(lab: Lab, action: dict[str, Any], kind: str, body: str) -> None:
+def test_an_action_sends_the_configured_request(lab: Lab, action: dict[str, Any], kind: str, body: str) -> None:
     lab.shop.pages["PATCH /x"] = Told()
     once(lab, patch="/x", values={"n": 2, "t": "a&b"}, **action)
     sent = lab.shop.last("PATCH /x")
     assert (sent.body.decode(), sent.headers.get("content-type", "").endswith(kind)) == (body, True)
 
 
-def test_a_value_cannot_break_out_of_its_place(lab: Lab) -> None:
+def test_values_are_escaped_in_requests(lab: Lab) -> None:
     lab.shop.hook = lambda _: Told()
     odd = "a/b?c #ż\r\nX-More: 1"
     once(lab, get="/x/{v}?a={v}", method="HEAD", query={"b": "{v}"}, headers={"X-V": "{v}"}, values={"v": odd})
@@ -165,7 +165,7 @@ def test_a_search_form_is_sent_by_get(lab: Lab) -> None:
     assert lab.shop.asked[-1].target == "/search?q=ring&page=1"
 
 
-def test_a_page_without_that_form_is_told_with_the_forms_that_it_has(lab: Lab) -> None:
+def test_a_missing_form_is_reported_with_the_forms_on_the_page(lab: Lab) -> None:
     lab.shop.pages["GET /x"] = Told(200, '<form><input name="q"></form>')
     with pytest.raises(Broken) as raised:
         once(lab, submit="/x", form={"titel": "a"})
@@ -181,7 +181,7 @@ def test_no_form_of_another_page_is_sent_by_chance(lab: Lab) -> None:
     assert lab.shop.lines("POST") == []
 
 
-def test_the_way_to_a_form_is_followed_whatever_status_its_answer_must_have(lab: Lab) -> None:
+def test_redirects_to_a_form_are_followed_whatever_status_is_expected(lab: Lab) -> None:
     lab.shop.pages["GET /login"] = moved("/login/")
     lab.scenario(changed(FORMS, "signs in", submit="/login", expect={"status": 302})).does("Ann", "signs in")
     assert "clerk" in lab.shop.sessions.values()
@@ -265,7 +265,7 @@ def test_a_redirect_keeps_the_body_only_where_its_status_says_so(lab: Lab, verb:
     assert (asked.method, asked.body, asked.headers["content-type"], asked.cookies) == (then, *body, {"own": "1"})
 
 
-def test_a_location_that_is_no_url_matters_only_to_who_follows_it(lab: Lab) -> None:
+def test_an_invalid_location_matters_only_if_it_is_followed(lab: Lab) -> None:
     lab.shop.pages["GET /old"] = moved("http://shop:token/")
     once(lab, get="/old", expect={"status": 302})
     once(lab, get="/old", expect={"status": 302}, follow=True)
@@ -277,13 +277,13 @@ def test_a_location_that_is_no_url_matters_only_to_who_follows_it(lab: Lab) -> N
 
 
 @pytest.mark.parametrize(("path", "seen"), [("/round", "a redirect to /round"), ("/orders", "a redirect to /login/")])
-def test_a_redirect_in_a_circle_or_to_the_sign_in_is_not_the_page(lab: Lab, path: str, seen: str) -> None:
+def test_a_redirect_loop_or_redirect_to_the_sign_in_fails(lab: Lab, path: str, seen: str) -> None:
     lab.shop.pages["GET /round"] = moved("/round")
     with raises_explained(Broken, observation=seen):
         once(lab, get=path, follow=True)
 
 
-def test_another_host_is_asked_only_if_an_action_names_it_and_gets_no_credentials(lab: Lab) -> None:
+def test_another_host_is_contacted_only_if_an_action_names_it_and_gets_no_credentials(lab: Lab) -> None:
     with opened() as other:
         there = f"http://localhost:{other.port}"
         lab.shop.pages["GET /away"] = moved(f"{there}/", 302, "visit=only-for-the-shop")
@@ -293,7 +293,9 @@ def test_another_host_is_asked_only_if_an_action_names_it_and_gets_no_credential
         assert other.asked == []
         lab.scenario({**actions, "asks": {"get": f"{there}/"}}).does("Ann", "signs in, leaves and asks")
         assert other.lines() == ["GET /", "GET /"]
-        assert {one.headers[name] for one in other.asked for name in ("authorization", "cookie", "x-own")} == {None}
+        assert {request.headers[name] for request in other.asked for name in ("authorization", "cookie", "x-own")} == {
+            None
+        }
 
 
 def test_a_token_of_an_identity_provider_is_sent_to_the_website(lab: Lab) -> None:
@@ -311,7 +313,7 @@ def test_a_failure_has_the_values_of_its_path_but_no_secret(lab: Lab) -> None:
     assert raised.value.explanation.texts(ACTION)[0].endswith("&x=1, order = 1)")
 
 
-def test_a_name_that_does_not_resolve_is_unknown(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_name_that_does_not_resolve_is_inconclusive(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     real = socket.getaddrinfo
 
     def resolves(host: str, *more: Any, **others: Any) -> Any:

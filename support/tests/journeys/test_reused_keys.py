@@ -46,17 +46,17 @@ def ordered(lab, actions, sentence="orders 2 rings"):
 
 
 @pytest.mark.parametrize("actions", [API, BY_NUMBER, LISTED], ids=["search", "number", "list"])
-def test_without_the_ledger(lab, actions, caveats):
+def test_a_reused_key_is_not_deleted_even_without_a_ledger_check(lab, actions, caveats):
     scenario = stopped(lab, actions)
     of(lab, 1)[0]["reference"] = THEIRS
-    assert (scenario.ends(), [one["reference"] for one in lab.shop.orders]) == ([], [THEIRS])
-    assert caveats[0].startswith("1 missing records were not deleted")
+    assert (scenario.ends(), [order["reference"] for order in lab.shop.orders]) == ([], [THEIRS])
+    assert caveats[0].startswith("Clean-up skipped 1 missing records")
 
 
-def test_after_everything_was_lost(lab):
+def test_nothing_is_deleted_after_all_keys_were_reused(lab):
     scenario = stopped(lab, API)
-    for one in lab.shop.orders:
-        one["reference"] = THEIRS
+    for order in lab.shop.orders:
+        order["reference"] = THEIRS
     assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
 
 
@@ -82,12 +82,12 @@ BLIND = {"unread": UNREAD, "nameless": NAMELESS}
 
 
 @pytest.mark.parametrize("kind", [*TELLING, *BLIND])
-def test_a_single_write_that_was_lost(lab, kind, caveats):
+def test_the_key_of_a_lost_single_write_is_not_deleted(lab, kind, caveats):
     scenario = struck(ordered(lab, (TELLING | BLIND)[kind]))
     lab.shop.orders[0]["reference"] = THEIRS
     assert (scenario.ends(), left(lab)) == ([], [THEIRS])
     assert 'of "orders 2 rings" were not deleted' in caveats[0]
-    assert "key by now (1). Send {id} in that action" in caveats[0]
+    assert "keys (1) may now belong to other users' records. Send {id} in that action" in caveats[0]
 
 
 @pytest.mark.parametrize("kind", TELLING)
@@ -98,7 +98,7 @@ def test_a_single_write_that_has_survived_is_removed(lab, kind, caveats):
 @pytest.mark.parametrize("kind", BLIND)
 @pytest.mark.parametrize("begin", [ordered, stopped])
 @pytest.mark.parametrize("why", ["no fault", "an earlier fault", "random keys"])
-def test_nothing_stays_where_no_key_can_have_been_given_again(lab, kind, begin, why, caveats):
+def test_all_records_are_removed_if_no_key_can_have_been_reused(lab, kind, begin, why, caveats):
     if why == "random keys":
         lab.shop.numbers = (str(uuid.uuid4()) for _ in itertools.count())
     scenario = begin(lab, BLIND[kind])
@@ -107,7 +107,7 @@ def test_nothing_stays_where_no_key_can_have_been_given_again(lab, kind, begin, 
     assert (scenario.ends(), left(lab), caveats) == ([], [], [])
 
 
-def test_nor_where_it_is_removed_by_its_id(lab):
+def test_all_records_are_removed_if_deletion_uses_the_generated_id(lab):
     assert (struck(stopped(lab, changed(BY_ID, ORDERS, confirmed_by=None))).ends(), left(lab)) == ([], [])
 
 
@@ -133,7 +133,7 @@ def test_what_a_step_has_renamed_is_removed(lab):
     assert (scenario.ends(), left(lab)) == ([], [])
 
 
-def test_the_first_row_of_a_list_is_not_taken_for_a_write_whose_answer_was_lost(lab):
+def test_the_first_row_of_a_list_is_not_mistaken_for_a_write_whose_response_was_lost(lab):
     lab.shop.order(THEIRS, user="clerk")
     actions = changed(changed(LISTED, ORDERS, expect={"status": 200}), "sees the order", keep={"order": "$[0].id"})
     with pytest.raises(Broken):
@@ -142,7 +142,7 @@ def test_the_first_row_of_a_list_is_not_taken_for_a_write_whose_answer_was_lost(
 
 
 @pytest.mark.parametrize("kind", BLIND)
-def test_traffic_that_cannot_be_told_from_other_records_stays_and_is_counted(lab, kind, caveats):
+def test_records_with_unverifiable_ownership_are_left_and_counted(lab, kind, caveats):
     scenario = struck(stopped(lab, BLIND[kind]))
     assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
     assert caveats[0].startswith(f'{len(left(lab))} records of "orders 2 rings" were not deleted')
@@ -194,7 +194,7 @@ FAULTS = {
 def test_which_faults_may_lose_a_write(lab, name):
     fault, hit, may = FAULTS[name]
     site = {"url": "http://shop", "workloads": ["app"], "background": {"workers": ["worker"]}}
-    workloads = {one: {"deployment": one, "port": 80} for one in ("app", "worker", "app-db")}
+    workloads = {name: {"deployment": name, "port": 80} for name in ("app", "worker", "app-db")}
     told = {"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": site}, "workloads": workloads}
     world = lab.scenario_of(Profile.model_validate(told)).world
     world.things.put(Injector(world, None, None, {}, {}, struck=True, injected=[Injected(fault, hit, 100.0)]))
@@ -208,9 +208,9 @@ def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
     made = Injector(mock.MagicMock(), runner, mock.Mock(explained=set()), {}, {})
     made.inject(fake(seconds=0, target=""), [], [], calm=1)
     lasting = made.inject(fake(seconds=60, target=""), [], [], calm=1)
-    assert [one.over < inf for one in made.injected] == [True, False]
+    assert [injected.over < inf for injected in made.injected] == [True, False]
     made.end(lasting)
     runner.inject.side_effect = Refusal("No.", "Wait.", 2)
     with pytest.raises(Refusal):
         made.inject(fake(seconds=0, target=""), [], [], calm=1)
-    assert [one.over < inf for one in made.injected] == [True, True]
+    assert [injected.over < inf for injected in made.injected] == [True, True]

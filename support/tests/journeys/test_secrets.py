@@ -33,12 +33,12 @@ def shown(lab: Lab, *texts: Any) -> list[str]:
     """Those of which the first half is in the texts."""
     forms = [PASSWORD, html.escape(PASSWORD), quote_plus(PASSWORD), json.dumps(PASSWORD)[1:-1]]
     hidden = [*forms, *lab.shop.issued, base64.b64encode(f"clerk:{PASSWORD}".encode()).decode()]
-    return [one for one in hidden if any(one[: len(one) // 2] in str(text) for text in texts)]
+    return [secret for secret in hidden if any(secret[: len(secret) // 2] in str(text) for text in texts)]
 
 
 def echo(asked: Asked, padding: int = 0) -> Told:
     """A debug page, in words that no pattern of the redactor knows."""
-    values = [one.split()[-1] for name in ("authorization", "x-key") if (one := asked.headers[name])]
+    values = [header.split()[-1] for name in ("authorization", "x-key") if (header := asked.headers[name])]
     told = f"oops {'.' * padding} {' '.join([*values, *asked.cookies.values()])} {asked.body.decode()}"
     return Told(500, told, [("Set-Cookie", "visit=; Max-Age=0")])
 
@@ -46,9 +46,11 @@ def echo(asked: Asked, padding: int = 0) -> Told:
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("padding", [0, 268])  # the second cuts a secret in two
 @pytest.mark.parametrize("failing", [1, 2])
-def test_a_page_that_echoes_them(lab: Lab, attached: list[str], way: str, padding: int, failing: int) -> None:
+def test_secrets_echoed_by_a_page_are_masked(
+    lab: Lab, attached: list[str], way: str, padding: int, failing: int
+) -> None:
     def hook(asked: Asked) -> Told | None:
-        sent = [one for one in lab.shop.asked if one.method == "POST" or one.path == "/api/orders"]
+        sent = [request for request in lab.shop.asked if request.method == "POST" or request.path == "/api/orders"]
         return echo(asked, padding) if len(sent) == failing else None
 
     lab.shop.hook = hook
@@ -67,7 +69,7 @@ def test_a_page_that_echoes_them(lab: Lab, attached: list[str], way: str, paddin
         {"expect": {"json": {"$": {"contains": "{secret:clerk/password}"}}}},
     ],
 )
-def test_a_sign_in_that_is_not_as_expected(lab: Lab, attached: list[str], keys: dict[str, Any]) -> None:
+def test_a_failed_sign_in_leaks_no_secret(lab: Lab, attached: list[str], keys: dict[str, Any]) -> None:
     with pytest.raises(Unknown) as unknown:
         lab.scenario(changed(API, "signs in", **keys)).does("Ann", "signs in")
     assert lab.shop.issued
@@ -75,19 +77,19 @@ def test_a_sign_in_that_is_not_as_expected(lab: Lab, attached: list[str], keys: 
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_the_errors_of_traffic_also_after_a_new_sign_in(lab: Lab, way: str) -> None:
+def test_traffic_errors_leak_no_secret_even_after_a_new_sign_in(lab: Lab, way: str) -> None:
     scenario = going(lab, WAYS[way])
     lab.shop.sessions.clear()
     scenario.served()
     meanwhile(lab, scenario, echo)
-    assert any("oops" in one for one in scenario.errors())
+    assert any("oops" in error for error in scenario.errors())
     assert shown(lab, *scenario.errors()) == []
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_a_record_that_cannot_be_read_back_or_removed(lab: Lab, way: str) -> None:
+def test_a_failed_read_back_or_removal_leaks_no_secret(lab: Lab, way: str) -> None:
     lab.shop.hook = lambda asked: echo(asked) if asked.query or asked.method == "DELETE" else None
-    with raises_explained(Unknown, headline="cannot be found again") as unknown:
+    with raises_explained(Unknown, headline="cannot be read back") as unknown:
         going(lab, WAYS[way], "signs in and orders 1 ring", "")
     (error,) = lab.begun[-1].ends()
     assert shown(lab, unknown.value, error) == []
@@ -104,7 +106,7 @@ def test_a_variable_is_sent_and_not_shown(lab: Lab, monkeypatch: pytest.MonkeyPa
     assert lab.shop.asked[-1].json["password"] == "from-the-machine"
 
 
-def test_a_secret_that_is_not_there_is_told_with_the_keys_that_are(lab: Lab) -> None:
+def test_a_missing_secret_key_is_reported_with_the_available_keys(lab: Lab) -> None:
     with raises_explained(Unknown, remedy="clerk in x .*former, password"):
         lab.scenario(changed(API, "signs in", json={"password": "{secret:clerk/pw}"})).does("Ann", "signs in")
 
@@ -112,12 +114,12 @@ def test_a_secret_that_is_not_there_is_told_with_the_keys_that_are(lab: Lab) -> 
 @pytest.mark.parametrize("way", WAYS)
 def test_the_journal_has_no_session(lab: Lab, way: str) -> None:
     going(lab, WAYS[way], "signs in and orders 1 ring", "").errors()
-    (journal,) = (one.read_text() for one in lab.folder.rglob("*.ndjson"))
+    (journal,) = (file.read_text() for file in lab.folder.rglob("*.ndjson"))
     assert '"facts"' in journal
     assert shown(lab, journal) == []
 
 
-def test_a_token_that_another_action_keeps(lab: Lab) -> None:
+def test_a_token_kept_by_another_action_is_masked(lab: Lab) -> None:
     lab.shop.pages["POST /keys"] = Told(201, {"value": "made-up-for-one-test"})
     lab.shop.hook = lambda asked: echo(asked) if asked.method == "GET" else None
     gets, uses = {"post": "/keys", "keep": {"mine": "$.value"}}, {"get": "/", "headers": {"X-Key": "{mine}"}}

@@ -20,7 +20,7 @@ EACH["is not shown the order"] = {"get": "/api/orders/{order}", "expect": {"stat
 
 
 def bodies(lab: Lab) -> list[Any]:
-    return [one.json for one in lab.shop.asked if one.method == "POST"]
+    return [request.json for request in lab.shop.asked if request.method == "POST"]
 
 
 @pytest.mark.parametrize(
@@ -35,7 +35,7 @@ def bodies(lab: Lab) -> list[Any]:
         ("buys no rings", ["nothing"]),
     ],
 )
-def test_a_sentence_gives_its_values(lab: Lab, sentence: str, sent: list[Any]) -> None:
+def test_the_step_text_supplies_placeholder_values(lab: Lab, sentence: str, sent: list[Any]) -> None:
     lab.shop.hook, action = lambda _: Told(), {"post": "/x", "json": "{it}"}
     actions = {"buys {it} ring(s)": action, 'writes a/an item "{it}"': action}
     lab.scenario({**actions, "buys no rings": {"post": "/x", "json": "nothing"}}).does("Ann", sentence)
@@ -51,7 +51,7 @@ def test_a_table_is_done_row_by_row_and_wins_over_the_action_s_values(lab: Lab) 
     assert bodies(lab) == [["1 in gold", 52, "gold"], ["1 in silver", 60, "silver"], ["2 in tin", 50, "tin"]]
 
 
-def test_one_wrong_row_is_enough(lab: Lab) -> None:
+def test_one_failing_row_fails_the_step(lab: Lab) -> None:
     scenario = lab.scenario({"reads": {"get": "/", "expect": {"contains": "{word}"}, "values": {"word": "x"}}})
     with raises_explained(Broken, context='with "Bakery"'):
         scenario.does("Ann", "reads", ["word"], ["Shop"], ["Bakery"], ["Shop"])
@@ -62,11 +62,14 @@ def test_an_id_stays_until_something_is_created_again(lab: Lab) -> None:
     scenario = lab.scenario(changed(API, ORDERS, headers={"X-Uuid": "{uuid}", "X-Prefix": "{prefix}"}))
     scenario.does("Ann", "orders 1 ring, sees the order and orders 2 rings")
     scenario.does("Ann", "sees the order")
-    first, second = (one["reference"] for one in lab.shop.orders)
-    assert [one.query["reference"] for one in lab.shop.asked if one.query] == [first, second]
-    posts = [one.headers for one in lab.shop.asked if one.method == "POST"]
-    assert len({uuid.UUID(one["X-Uuid"]) for one in posts}) == len({first, second}) == 2
-    assert all(re.fullmatch("hf[a-z0-9]{17}", one) and one.startswith(posts[0]["X-Prefix"]) for one in (first, second))
+    first, second = (order["reference"] for order in lab.shop.orders)
+    assert [request.query["reference"] for request in lab.shop.asked if request.query] == [first, second]
+    posts = [request.headers for request in lab.shop.asked if request.method == "POST"]
+    assert len({uuid.UUID(headers["X-Uuid"]) for headers in posts}) == len({first, second}) == 2
+    assert all(
+        re.fullmatch("hf[a-z0-9]{17}", reference) and reference.startswith(posts[0]["X-Prefix"])
+        for reference in (first, second)
+    )
 
 
 def test_each_customer_has_a_session_and_may_ask_for_the_latest_order_of_another(lab: Lab) -> None:
@@ -83,17 +86,17 @@ def test_each_customer_has_a_session_and_may_ask_for_the_latest_order_of_another
     assert raised.value.explanation.texts(EXPECTED) == ["status 404"]
     scenario.does("Bob", "orders 3 rings")
     scenario.does("Alice", "sees the order")
-    assert [one["user"] for one in lab.shop.orders] == ["alice", "alice", "bob"]
+    assert [order["user"] for order in lab.shop.orders] == ["alice", "alice", "bob"]
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 
-def test_who_is_who(lab: Lab) -> None:
+def test_phrases_for_the_same_customer_share_a_session(lab: Lab) -> None:
     lab.shop.hook = lambda asked: Told(200, "", [("Set-Cookie", "known=1")] * (asked.method == "POST"))
     scenario = lab.scenario({"calls": {"post": "/x", "json": "{customer}"}})
     for who in ("a customer", "The customer", "another customer", "the other customer", "an editor", "Zoë"):
         scenario.does(who, "calls")
     assert bodies(lab) == ["customer", "customer", "othercustomer", "othercustomer", "editor", "zoë"]
-    assert [bool(one.cookies) for one in lab.shop.asked[1:]] == [False, True, False, True, False, False]
+    assert [bool(request.cookies) for request in lab.shop.asked[1:]] == [False, True, False, True, False, False]
 
 
 def test_what_a_sign_in_keeps_is_never_shared(lab: Lab) -> None:
@@ -106,11 +109,11 @@ def test_what_a_sign_in_keeps_is_never_shared(lab: Lab) -> None:
 def test_an_action_of_several_steps_passes_its_values_on(lab: Lab) -> None:
     actions = {**API, "shops for {n}": {"steps": ["signs in", "orders {n} rings", "sees the order", "orders 9 rings"]}}
     lab.scenario(actions).does("Ann", "shops for 4")
-    assert [one["quantity"] for one in lab.shop.orders] == [4, 9]
-    assert len({one["reference"] for one in lab.shop.orders}) == 2
+    assert [order["quantity"] for order in lab.shop.orders] == [4, 9]
+    assert len({order["reference"] for order in lab.shop.orders}) == 2
 
 
-def test_the_first_wrong_answer_ends_a_sentence(lab: Lab) -> None:
+def test_the_first_unexpected_response_ends_the_step(lab: Lab) -> None:
     with pytest.raises(Broken) as raised:
         lab.scenario(API).does("Ann", "orders 1 ring and signs in")
     assert raised.value.explanation.texts(ACTION)[0].startswith("orders 1 ring")
@@ -135,7 +138,7 @@ def test_work_in_the_background_is_waited_for(lab: Lab, *, by_sentence: bool) ->
     assert explanation.observations[0].startswith("true")
 
 
-def test_the_first_website_with_an_action_is_meant(lab: Lab) -> None:
+def test_an_action_goes_to_the_first_website_that_defines_it(lab: Lab) -> None:
     with opened() as other:
         sites = {
             "shop": {"url": f"http://127.0.0.1:{lab.shop.port}", "actions": {"looks": {"get": "/login/"}}},
@@ -149,7 +152,7 @@ def test_the_first_website_with_an_action_is_meant(lab: Lab) -> None:
     assert (lab.shop.lines()[1:], other.lines()[1:]) == (["GET /login/"], ["POST /api/login"])
 
 
-def test_a_cell_is_a_text_where_the_usual_value_is_one(lab: Lab) -> None:
+def test_a_cell_stays_a_string_if_the_default_value_is_a_string(lab: Lab) -> None:
     notes = {"notes": {"post": "/notes", "json": ["{text}", "{size}"], "values": {"text": "none", "size": 1}}}
     lab.shop.hook = lambda _: Told(200)
     lab.scenario(notes).does("Ann", "notes", ["text", "size"], ["52", "52"])

@@ -51,11 +51,11 @@ def test_one_lost_session_is_found_and_nothing_is_written(lab: Lab, kind: str) -
 def test_a_get_that_changes_something_is_not_sent(lab: Lab, leaves: dict[str, Any]) -> None:
     journey = {"first": "signs in", "again": ["orders 1 ring", "leaves"]}
     sessions.sign_in(lab.scenario(API | {"leaves": leaves}, journey=journey).world)
-    assert {one.path for one in lab.shop.asked} == {"/", "/api/login", "/api/orders"}
-    assert not any("do" in one.query for one in lab.shop.asked)
+    assert {request.path for request in lab.shop.asked} == {"/", "/api/login", "/api/orders"}
+    assert not any("do" in request.query for request in lab.shop.asked)
 
 
-def test_sessions_that_only_one_pod_knows_are_red_before_the_fault(lab: Lab) -> None:
+def test_sessions_that_only_one_pod_knows_fail_before_the_fault(lab: Lab) -> None:
     turn = itertools.cycle([None, Told(401)])
     lab.shop.hook = lambda asked: next(turn) if asked.query else None
     with raises_explained(Broken, headline="although nothing was broken"):
@@ -73,14 +73,14 @@ def test_pages_that_anybody_sees_prove_nothing(lab: Lab) -> None:
         signed_in(lab)
 
 
-def test_a_website_that_is_down_is_neither_green_nor_red(lab: Lab) -> None:
+def test_a_website_that_is_down_is_inconclusive(lab: Lab) -> None:
     world = signed_in(lab, settle=0.01)
     lab.shop.hook = lambda _: Told(503)
     with raises_explained(Unknown, headline="who.*still signed in"):
         sessions.demand_signed_in(world)
 
 
-def test_a_token_that_has_ended_as_announced_is_no_broken_promise(lab: Lab) -> None:
+def test_a_token_that_expires_as_announced_does_not_break_the_promise(lab: Lab) -> None:
     def announces(asked: Asked) -> Told | None:
         return Told(200, lab.shop.answer(asked).body | {"expires_in": 0.001}) if asked.method == "POST" else None
 
@@ -102,4 +102,4 @@ def test_traffic_that_has_signed_in_again_was_signed_out(lab: Lab, monkeypatch: 
     with raises_explained(Broken, observation="customers were signed out"):
         sessions.demand_signed_in(scenario.world)
     assert scenario.ends() == []
-    assert "were refused as signed out" in caveats[0]
+    assert "lost their session" in caveats[0]

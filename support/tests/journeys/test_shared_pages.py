@@ -14,7 +14,7 @@ def looked_up(where="$[?@.reference == '{id}'].id"):
     return changed(actions, ORDERS, keep=None, confirmed_by=None, undone_by="removes it")
 
 
-def test_one_list_serves_all(lab):
+def test_the_list_is_fetched_once_for_all_removals(lab):
     assert (stopped(lab, looked_up(), 10).ends(), lab.shop.orders) == ([], [])
     assert len(lab.shop.lines("GET /api/orders")) == 1
 
@@ -24,7 +24,7 @@ def test_a_page_is_fetched_afresh_for_a_record_that_it_lacks(lab):
     assert (stopped(lab, looked_up(), 15).ends(), lab.shop.orders) == ([], [])
 
 
-def test_and_for_each_record_once_a_removal_was_refused(lab):
+def test_the_page_is_fetched_per_record_after_a_rejected_removal(lab):
     scenario, tokens = stopped(lab, looked_up(), 10), []
 
     def each_page_allows_one(asked):
@@ -37,7 +37,7 @@ def test_and_for_each_record_once_a_removal_was_refused(lab):
     assert len(lab.shop.lines("DELETE")) <= records + 8
 
 
-def test_a_row_that_is_taken_by_its_place_is_looked_up_each_time(lab):
+def test_a_row_selected_by_position_is_looked_up_each_time(lab):
     scenario = stopped(lab, changed(looked_up("$[0].id"), "finds it", query={"reference": "{id}"}))
     records = len(lab.shop.orders)
     assert (scenario.ends(), lab.shop.orders, len(lab.shop.lines("GET /api/orders"))) == ([], [], records)

@@ -86,8 +86,8 @@ NOW = 1_800_000_000
         ({"registers": ACTIONS["registers"] | {"sign_in": False}}, "registers, enters", "/enter"),
     ],
 )
-def test_what_is_sent_again(more: dict[str, Any], done: str, repeated: str) -> None:
-    made = Script({name: Action.model_validate(one) for name, one in (ACTIONS | more).items()})
+def test_only_the_sign_in_steps_are_replayed(more: dict[str, Any], done: str, repeated: str) -> None:
+    made = Script({name: Action.model_validate(action) for name, action in (ACTIONS | more).items()})
     for sentence in done.split(", "):
         made.add(said_in(made.actions, sentence))
     assert [step["target"] for step in made.sign_in] == repeated.split()
@@ -202,6 +202,6 @@ def jwt(**claims: Any) -> str:
         ({"expires_in": None, "expires": "never", "token": jwt(exp="soon")}, "old=0123456789; Max-Age=0", 0),
     ],
 )
-def test_what_announces_an_expiry(body: dict[str, Any], cookie: str, seconds: float) -> None:
+def test_the_expiry_is_read_from_the_sign_in_response(body: dict[str, Any], cookie: str, seconds: float) -> None:
     reply = Reply(status=200, headers={"set-cookie": cookie}, body=json.dumps(body).encode())
     assert lifetime(Answer("http://shop/", reply), [body.get("token")], {}, NOW)[0] == seconds

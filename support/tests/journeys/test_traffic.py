@@ -1,4 +1,4 @@
-"""A journey as traffic, and its ledger: no false loss on a sound shop, and every defect of a broken one."""
+"""A journey as traffic: its ledger reports no loss for a healthy shop, and finds every defect of a broken one."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ from support.tests.journeys.shop import Asked, Told, moved
 BY_NUMBER = changed(API, "sees the order", get="/api/orders/{order}", expect={"json": {"$.quantity": "{pieces}"}})
 IN_A_LIST = changed(FORMS, "sees the order", get="/orders", expect=None, follow=True)
 BY_HEADER = {
-    name: one | ({"then_send": {}} if name == "signs in" else {"headers": {"X-Key": "{token}"}})
-    for name, one in API.items()
+    name: action | ({"then_send": {}} if name == "signs in" else {"headers": {"X-Key": "{token}"}})
+    for name, action in API.items()
 }
 KINDS = {"token": API, "forms": FORMS, "number": BY_NUMBER, "list": IN_A_LIST, "header": BY_HEADER}
 
@@ -46,7 +46,7 @@ def wrong(seen: LedgerVerdict) -> dict[str, list[str]]:
 
 
 def of(lab: Lab, attempt: int) -> list[dict[str, Any]]:
-    return [one for one in lab.shop.orders if one["reference"][10:16] == f"{attempt:06d}"]
+    return [order for order in lab.shop.orders if order["reference"][10:16] == f"{attempt:06d}"]
 
 
 def meanwhile(lab: Lab, scenario: Scenario, hook: Callable[[Asked], Told | None]) -> None:
@@ -59,7 +59,7 @@ def meanwhile(lab: Lab, scenario: Scenario, hook: Callable[[Asked], Told | None]
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("in_the_loop", [False, True])
-def test_a_sound_shop_is_clean_and_a_loss_is_found_even_after_sessions_have_ended(
+def test_a_healthy_shop_passes_and_a_loss_is_found_even_after_sessions_have_ended(
     lab: Lab, kind: str, *, in_the_loop: bool
 ) -> None:
     scenario = going(lab, KINDS[kind], *(("signs in and orders 2 rings", "") if in_the_loop else ()))
@@ -76,7 +76,7 @@ def test_attempts_do_not_pile_up_before_a_shop_that_is_slower_than_their_rate(la
     scenario = going(lab, API)
     meanwhile(lab, scenario, lambda _: time.sleep(0.1))
     attempts = scenario.world.traffic.stop().attempts()
-    assert max(sum(other.start <= one.start < other.end for other in attempts) for one in attempts) <= IN_FLIGHT
+    assert max(sum(other.start <= attempt.start < other.end for other in attempts) for attempt in attempts) <= IN_FLIGHT
     assert scenario.errors() == set()
 
 
@@ -104,7 +104,9 @@ def test_a_number_that_was_given_again_does_not_hide_a_loss(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize(("kind", "remarked"), [("token", False), ("number", True)])
-def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: str, *, remarked: bool) -> None:
+def test_the_step_passes_or_fails_and_warns_if_it_cannot_detect_duplicates(
+    lab: Lab, kind: str, *, remarked: bool
+) -> None:
     scenario = going(lab, KINDS[kind])
     scenario.served()
     world, traffic = scenario.world, scenario.world.traffic
@@ -112,7 +114,7 @@ def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: st
     world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
     with patch.object(read_back, "attach_caveat") as told:
         read_back.demand_all_there(world)
-    assert any("A second copy" in one.args[0] for one in told.call_args_list) is remarked
+    assert any("A second copy" in call.args[0] for call in told.call_args_list) is remarked
     lab.shop.orders.remove(*of(lab, 1))
     with pytest.raises(Broken) as red:
         read_back.demand_all_there(world)
@@ -177,7 +179,7 @@ def test_each_row_of_a_table_is_a_write_of_its_own(lab: Lab) -> None:
     scenario.repeats("Ann", "orders", ["n"], ["1"], ["2"])
     scenario.served()
     assert wrong(scenario.ledger()) == {}
-    lab.shop.orders.remove(next(one for one in of(lab, 3) if one["quantity"] == 2))
+    lab.shop.orders.remove(next(order for order in of(lab, 3) if order["quantity"] == 2))
     assert wrong(scenario.ledger()) == {"lost": ["writes-2-000003"]}
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
@@ -188,7 +190,7 @@ def paying(lab: Lab, **expect: Any) -> dict[str, Any]:
     def pays(asked: Asked) -> Told | None:
         if asked.path != "/pay":
             return None
-        next(one for one in lab.shop.orders if one["reference"] == asked.json)["paid"] = True
+        next(order for order in lab.shop.orders if order["reference"] == asked.json)["paid"] = True
         return Told()
 
     lab.shop.hook = pays
@@ -209,19 +211,19 @@ def test_a_second_write_to_one_record_is_not_taken_for_the_first(lab: Lab) -> No
 
 
 def test_a_reading_action_that_cannot_see_the_second_write_is_refused(lab: Lab) -> None:
-    with raises_explained(Unknown, observation='"sees the payment".*as often'):
+    with raises_explained(Unknown, observation='"sees the payment".*not distinguish'):
         going(lab, paying(lab), "orders 2 rings and pays")
 
 
 @pytest.mark.parametrize("reading", [{"get": "/"}, {"get": "/echo?q={id}", "expect": {"contains": "{id}"}}])
-def test_a_reading_action_that_sees_anything_is_refused(lab: Lab, reading: dict[str, Any]) -> None:
+def test_a_read_back_that_always_succeeds_is_rejected(lab: Lab, reading: dict[str, Any]) -> None:
     lab.shop.hook = lambda asked: Told(200, f"Nothing about {asked.query['q']}") if asked.path == "/echo" else None
-    with raises_explained(Unknown, observation="as often.*never written"):
+    with raises_explained(Unknown, observation="not distinguish.*never written"):
         going(lab, {**API, "sees the order": reading})
 
 
 @pytest.mark.parametrize("in_the_loop", [False, True])
-def test_a_message_about_a_record_does_not_stand_for_it(lab: Lab, *, in_the_loop: bool) -> None:
+def test_a_flash_message_is_not_mistaken_for_the_record(lab: Lab, *, in_the_loop: bool) -> None:
     messages: dict[str, list[str]] = {}
 
     def flashes(asked: Asked) -> Told:
@@ -276,7 +278,7 @@ def test_a_customer_whose_session_has_ended_signs_in_again(lab: Lab, kind: str, 
     assert wrong(scenario.ledger()) == {}
 
 
-def test_a_sign_in_whose_token_an_earlier_sentence_has_got_is_done_again(lab: Lab) -> None:
+def test_a_sign_in_that_needs_a_token_from_an_earlier_step_is_replayed(lab: Lab) -> None:
     form = {**FORMS["signs in"]["form"], "csrf": "{csrf}"}
     actions = {**FORMS, "signs in": {"post": "/login/", "form": form, "expect": {"status": 302}}}
     scenario = lab.scenario({**actions, "looks": {"get": "/login/", "keep": {"csrf": {"field": "csrf"}}}})
@@ -296,7 +298,7 @@ def test_a_redirect_to_the_sign_in_confirms_no_write(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("kind", ["token", "list"])
-def test_records_that_cannot_be_read_for_want_of_a_sign_in_are_not_called_lost(lab: Lab, kind: str) -> None:
+def test_records_unreadable_without_a_sign_in_are_not_declared_lost(lab: Lab, kind: str) -> None:
     scenario, lab.shop.way_back = going(lab, KINDS[kind]), False
     scenario.ledger()
     lab.shop.sessions.clear()
@@ -305,7 +307,7 @@ def test_records_that_cannot_be_read_for_want_of_a_sign_in_are_not_called_lost(l
         scenario.ledger()
 
 
-def test_a_page_that_redirects_for_a_missing_record_tells_a_loss(lab: Lab) -> None:
+def test_a_redirect_for_a_missing_record_reveals_a_loss(lab: Lab) -> None:
     lab.shop.hook = lambda asked: moved("/") if asked.method == "GET" and lab.shop.answer(asked).status == 404 else None
     scenario = going(lab, BY_NUMBER)
     scenario.ledger()
@@ -337,11 +339,11 @@ def test_a_journey_that_only_reads_has_no_ledger_and_is_the_only_traffic(lab: La
     assert scenario.errors() == set()
 
 
-def test_the_journey_of_the_profile_also_goes_through_each_entrance(lab: Lab) -> None:
+def test_the_journey_of_the_profile_also_goes_through_each_ingress(lab: Lab) -> None:
     scenario = lab.scenario(API, journey={"first": "signs in", "again": "orders 1 ring"})
     traffic = scenario.comes("writing")
     traffic.look_through({"one": f"127.0.0.1:{lab.shop.port}"})
     traffic.others[0].wait_confirmed(1, "through-one", 30)
     seen = scenario.ledger()
-    assert (wrong(seen), seen.confirmed) == ({}, len({one["reference"] for one in lab.shop.orders}) - 1)
+    assert (wrong(seen), seen.confirmed) == ({}, len({order["reference"] for order in lab.shop.orders}) - 1)
     assert (scenario.ends(), lab.shop.orders) == ([], [])

@@ -1,4 +1,4 @@
-"""A website that answers with its sign-in page has not served the customer; other pages with a password field have."""
+"""A response with the sign-in page counts as a failure. Other pages with a password field do not."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ def does(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
         ("enters and takes a token", moved("/login"), IN_FULL),
     ],
 )
-def test_a_customer_is_turned_away(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
+def test_a_sign_in_page_counts_as_a_failure(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
     with raises_explained(Unknown if "signs in" in sentence else Broken, context="not.*asked to sign in"):
         does(lab, sentence, answer, pages)
 
@@ -124,12 +124,14 @@ def test_a_customer_is_turned_away(lab: Lab, sentence: str, answer: Told, pages:
         ("enters and sees the orders", moved("/sso?next=/orders"), {"/sso": "<h1>Your orders</h1>"}),
     ],
 )
-def test_a_customer_is_served(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
+def test_a_page_that_only_resembles_the_sign_in_counts_as_a_success(
+    lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]
+) -> None:
     does(lab, sentence, answer, pages)
     with pytest.raises(Broken):
         does(lab, sentence, Told(500), pages)
 
 
-def test_an_ordinary_redirect_is_not_looked_at(lab: Lab) -> None:
+def test_an_ordinary_redirect_is_not_fetched(lab: Lab) -> None:
     does(lab, "pays", moved("/thanks"), {})
     assert lab.shop.asked[-1].line == "POST /pay"

@@ -28,7 +28,7 @@ LIMIT_S = 30.0
 
 def after(away: float) -> tuple[PostgresFailover, Any]:
     """The incident and its store."""
-    made = failover([replace(one, answered_by="", timeline="") for one in attempts(SALES, away)])
+    made = failover([replace(attempt, answered_by="", timeline="") for attempt in attempts(SALES, away)])
     world: Any = ControlWorld()
     made.world, store = world, world.installation.database
     store.unsettled.return_value = ["db-1 is not ready"]
@@ -42,7 +42,7 @@ def test_the_journey_s_downtime_decides(away: float, kind: str) -> None:
     assert made.decide(made.measure(SALES), LIMIT_S).kind == kind
 
 
-def test_causes_and_figures_need_no_direct_writes() -> None:
+def test_causes_and_metrics_need_no_direct_writes() -> None:
     made, _ = after(40.0)
     assert "db-1 is not ready" in made.explain(made.measure(SALES), LIMIT_S)
     names = [figure[0] for figure in made.figures(LIMIT_S)]
@@ -79,17 +79,17 @@ def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after
         "attachments": whole,
     }
     (tmp_path / "x-result.json").write_text(json.dumps(told))
-    found = [(one.what, one.outage.most) for one in read_failures(tmp_path)]
+    found = [(failure.what, failure.outage.most) for failure in read_failures(tmp_path)]
     assert found == [("it crashes (after the cache was back)", 9.0), ("it crashes", 12.0)]
 
 
 def test_a_request_that_hangs_until_the_end_does_not_make_two_outages_of_one() -> None:
     ends = {second: ("fail", second + 0.1) for second in range(2, 18)} | {10: ("ok", 18.5)}
     made = [Attempt("w", at, at, at, ends.get(at, ("", at + 0.1))[1], ends.get(at, ("ok",))[0]) for at in range(25)]
-    assert [(one.lower, one.upper) for one in gaps(made, 1.5) if one.lower] == [pytest.approx((16.0, 17.1))]
+    assert [(gap.lower, gap.upper) for gap in gaps(made, 1.5) if gap.lower] == [pytest.approx((16.0, 17.1))]
 
 
-def test_a_caveat_of_a_green_check_is_in_the_summary(tmp_path: Path) -> None:
+def test_a_caveat_of_a_passed_check_is_in_the_summary(tmp_path: Path) -> None:
     (tmp_path / "a.json").write_text(json.dumps("Doubles were not seen."))
     step = {"name": "Then all is there", "attachments": [{"name": "Caveat", "source": "a.json"}] * 2}
     told = {"name": "x", "status": "passed", "historyId": "x", "start": 1, "stop": 2, "steps": [step]}

@@ -14,7 +14,11 @@ from support.tests.discovery.trial import Trial
 
 
 def uses(folder: Path, stores: list[str], *more: Json, **container: Any) -> list[str]:
-    documents = [*manifests("ingress-path-prefix"), *(one for name in stores for one in manifests(name)), *more]
+    documents = [
+        *manifests("ingress-path-prefix"),
+        *(manifest for name in stores for manifest in manifests(name)),
+        *more,
+    ]
     named(documents, "Deployment", "shop")["spec"]["template"]["spec"]["containers"][0] |= container
     return Trial(documents, folder).profile.site.uses
 
@@ -40,7 +44,7 @@ def setting(text: str) -> list[Json]:
         ("redis-spotahome", "SENTINEL=rfs-rf:26379", "rfr-rf"),
     ],
 )
-def test_a_store_that_is_named(tmp_path: Path, installation: str, text: str, store: str) -> None:
+def test_a_store_named_by_the_pods_is_proposed(tmp_path: Path, installation: str, text: str, store: str) -> None:
     assert uses(tmp_path, [installation], env=setting(text)) == [store]
 
 
@@ -61,7 +65,7 @@ def test_a_store_that_is_named(tmp_path: Path, installation: str, text: str, sto
         "DSN=host=elsewhere dbname=cache user=cache",
     ],
 )
-def test_a_word_that_only_looks_like_it(tmp_path: Path, text: str) -> None:
+def test_a_word_that_only_resembles_a_store_name_is_ignored(tmp_path: Path, text: str) -> None:
     assert uses(tmp_path, ["redis-sentinel-sidecar"], env=setting(text)) == []
 
 
@@ -75,7 +79,7 @@ def test_a_secret_of_the_store_stands_for_its_address(tmp_path: Path) -> None:
     assert uses(tmp_path, ["cnpg-pooler", "redis-sentinel-sidecar"], env=env) == ["pg"]
 
 
-def test_a_store_behind_another_workload(tmp_path: Path) -> None:
+def test_a_store_used_through_another_workload_is_proposed(tmp_path: Path) -> None:
     inner = yaml.safe_load_all(yaml.safe_dump_all(manifests("ingress-path-prefix")[:2]).replace("shop", "stock"))
     deployment, service = inner
     deployment["spec"]["template"]["spec"]["containers"][0]["args"] = ["--redis-host", "cache"]

@@ -42,14 +42,14 @@ def sent(lab: Lab, action: str, answer: Any = "{}") -> Asked:
 
 
 @pytest.mark.parametrize("word", ["19.90", "20.00", "1234567890123456789", "0.12345678901234567891", "-0.0000001"])
-def test_a_number_of_a_sentence_or_table(lab: Lab, word: str) -> None:
+def test_a_number_in_a_step_or_table_keeps_its_type_and_digits(lab: Lab, word: str) -> None:
     actions = 'pays: &it {post: "/{n}", json: ["{n}", "x{n}"], values: {n: 1.50}}\npays {n}: *it'
     for step in ((f"pays {word}",), ("pays", ["n"], [word])):
         scenario(lab, actions).does("Ann", *step)
         assert (lab.shop.asked[-1].path, lab.shop.asked[-1].body.decode()) == (f"/{word}", f'[{word}, "x{word}"]')
 
 
-def test_the_numbers_of_a_profile(lab: Lab) -> None:
+def test_numbers_in_a_profile_keep_their_digits(lab: Lab) -> None:
     asked = sent(
         lab,
         '{post: /, query: {v: 1.10, w: "${VERSION}", x: 0x10}, headers: {X-V: 2.0}, timeout_s: 30.50, '
@@ -63,7 +63,7 @@ def test_the_numbers_of_a_profile(lab: Lab) -> None:
     ("path", "text"),
     [("[0].id", "1234567890123456789"), ("[0].price", "19.90"), ("[1].small", "1e-7"), ("[0].ref", '"7"')],
 )
-def test_a_kept_number(lab: Lab, path: str, text: str) -> None:
+def test_a_number_from_a_response_is_sent_unchanged(lab: Lab, path: str, text: str) -> None:
     actions = (
         f'looks: {{get: /, keep: {{it: "${path}", row: "$[1]"}}}}\ntells: {{post: /, json: ["{{it}}", "{{row}}"]}}'
     )
@@ -93,7 +93,7 @@ def test_a_kept_number(lab: Lab, path: str, text: str) -> None:
         ("null", "$", "null", "{exists: false}"),
     ],
 )
-def test_an_exact_comparison(lab: Lab, answer: str, path: str, right: str, wrong: str) -> None:
+def test_numbers_are_compared_exactly(lab: Lab, answer: str, path: str, right: str, wrong: str) -> None:
     values = 'values: {price: 19.900, digits: "1234567890123456789", seven: "7", words: a b}'
     sent(lab, f'{{get: /, {values}, expect: {{json: {{"{path}": {right}}}}}}}', answer)
     with pytest.raises(Broken) as raised:
@@ -102,7 +102,7 @@ def test_an_exact_comparison(lab: Lab, answer: str, path: str, right: str, wrong
 
 
 @pytest.mark.parametrize(("answer", "path"), [('"OK"', "$.errors"), (ROWS, "$[{words}]"), ("[" * 9000, "$")], ids=len)
-def test_a_path_that_cannot_be_asked_proves_no_absence(lab: Lab, answer: str, path: str) -> None:
+def test_a_json_path_that_cannot_be_evaluated_proves_no_absence(lab: Lab, answer: str, path: str) -> None:
     with pytest.raises(Broken):
         sent(lab, f'{{get: /, values: {{words: a b}}, expect: {{json: {{"{path}": {{count: 0}}}}}}}}', answer)
 
@@ -122,7 +122,7 @@ def test_a_bare_value_is_kept(lab: Lab) -> None:
         ('json: {query: "query { me {id} you {{id}} a{n} }"}', {"query": "query { me {id} you {id} a3 }"}),
     ],
 )
-def test_the_braces_of_graphql(lab: Lab, body: str, json: Any) -> None:
+def test_graphql_braces_are_distinguished_from_placeholders(lab: Lab, body: str, json: Any) -> None:
     assert sent(lab, f"{{post: /, values: {{n: 3}}, {body}}}", {"data": {}}).json == json
 
 
@@ -169,7 +169,7 @@ def test_errors_may_be_expected(lab: Lab, expect: str) -> None:
         ('{get: /, expect: {status: "2xx"}}', "status"),
     ],
 )
-def test_a_mistake(lab: Lab, action: str, told: str) -> None:
+def test_an_invalid_action_is_rejected(lab: Lab, action: str, told: str) -> None:
     with pytest.raises(Refusal, match=told):
         sent(lab, action)
 
@@ -184,7 +184,7 @@ def test_a_mistake(lab: Lab, action: str, told: str) -> None:
         ("", "Cookie", "s%3Aa+b%3D%3D"),
     ],
 )
-def test_a_kept_cookie_and_a_no_break_space(lab: Lab, more: str, header: str, value: str) -> None:
+def test_a_kept_cookie_and_a_no_break_space_arrive_intact(lab: Lab, more: str, header: str, value: str) -> None:
     actions = f"opens: {{get: /, keep: {{it: {{cookie: t{more}}}}}}}\n"
     actions += f'acts: {{get: /, headers: {{{header}: "a=\u00a0{{it}}"}}}}'
     scenario(lab, actions, "", ("Set-Cookie", "t=s%3Aa+b%3D%3D")).does("Ann", "opens and acts")

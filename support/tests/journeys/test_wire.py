@@ -33,12 +33,12 @@ def parts(asked: Asked) -> list[tuple[str, str | None, str | None, bytes]]:
     whole: Any = message_from_bytes(f"Content-Type: {asked.headers['content-type']}\r\n\r\n".encode() + asked.body)
     return [
         (
-            one.get_param("name", header="content-disposition"),
-            one.get_filename(),
-            one["content-type"],
-            one.get_payload(decode=True),
+            part.get_param("name", header="content-disposition"),
+            part.get_filename(),
+            part["content-type"],
+            part.get_payload(decode=True),
         )
-        for one in whole.get_payload()
+        for part in whole.get_payload()
     ]
 
 
@@ -65,14 +65,14 @@ def parts(asked: Asked) -> list[tuple[str, str | None, str | None, bytes]]:
         ),
     ],
 )
-def test_what_a_form_submits(page: str, given: dict[str, list[str]], sent: str) -> None:
+def test_a_form_submits_the_same_fields_as_a_browser(page: str, given: dict[str, list[str]], sent: str) -> None:
     form = Page(page).form_with(given)
     assert form
     made = form.filled(given)
     assert " ".join(filter(None, (made.method, made.action, made.enctype, *map("=".join, made.fields)))) == sent
 
 
-def test_a_form_goes_by_the_base_and_the_charset_of_its_page(lab: Lab) -> None:
+def test_a_form_uses_the_base_url_and_charset_of_its_page(lab: Lab) -> None:
     page = '<meta charset=latin1><base href="/b/"><form method=post action=save><input name=t></form>'
     lab.shop.pages = {"GET /a/edit": Told(200, page), "POST /b/save": moved("/done")}
     once(lab, submit="/a/edit", form={"t": "ö ż"})
@@ -98,14 +98,14 @@ def test_files_are_uploaded_with_the_fields(lab: Lab, verb: str) -> None:
     assert parts(lab.shop.last("POST /x")) == expected
 
 
-def test_a_file_that_cannot_be_uploaded_is_told(lab: Lab, picture: Path) -> None:
+def test_a_file_that_cannot_be_uploaded_is_reported(lab: Lab, picture: Path) -> None:
     lab.shop.pages["GET /x"] = Told(200, "<form method=post><input type=file name=f></form>")
     with raises_explained(Broken, observation="only the name"):
         once(lab, submit="/x", files={"f": "ring.png"})
     with raises_explained(Unknown, headline=r"gone\.png.*No such file"):
         once(lab, post="/x", files={"f": "gone.png"})
     picture.write_bytes(bytes(600_000))
-    with raises_explained(Unknown, headline="more than 512 KiB"):
+    with raises_explained(Unknown, headline="limit of 512 KiB"):
         once(lab, post="/x", files={"f": "ring.png"})
     assert lab.shop.lines("POST") == []
 
@@ -124,7 +124,7 @@ def test_a_form_is_multipart_where_its_header_says_so(lab: Lab) -> None:
         (Told(200, '<base href=/b/><a href="c?d=1&amp;e">', HTML), {"regex": 'a href="(.*)"'}, "/b/c?d=1&e&q=a%26b"),
     ],
 )
-def test_a_kept_link_is_relative_to_its_answer(lab: Lab, answer: Told, where: Any, target: str) -> None:
+def test_a_kept_link_is_relative_to_its_response(lab: Lab, answer: Told, where: Any, target: str) -> None:
     lab.shop.hook = lambda asked: answer if asked.method == "POST" else Told()
     actions = {"starts": {"post": "/api/jobs/", "keep": {"link": where}}}
     lab.scenario(actions | {"looks": {"get": "{link}?q={q}", "values": {"q": "a&b"}}}).does("Ann", "starts and looks")
@@ -225,7 +225,7 @@ def test_a_certificate_is_verified_where_the_profile_asks_for_it(
         (Told(200, [{}] * 100), {"json": {"$.error": {"exists": False}}}, "ask for less"),
     ],
 )
-def test_what_cannot_be_read_is_unknown_unless_its_status_is_enough(
+def test_an_unreadable_response_is_inconclusive_unless_its_status_is_enough(
     lab: Lab, monkeypatch: pytest.MonkeyPatch, answer: Told, expect: dict[str, Any], remedy: str
 ) -> None:
     monkeypatch.setattr(reading, "_PARSED_JSON", 10_000)
@@ -235,7 +235,7 @@ def test_what_cannot_be_read_is_unknown_unless_its_status_is_enough(
         once(lab, get="/x", expect=expect)
 
 
-def test_traffic_ends_at_an_answer_that_cannot_be_read(lab: Lab) -> None:
+def test_traffic_ends_at_an_unreadable_response(lab: Lab) -> None:
     scenario = lab.scenario({"looks": {"get": "/x", "expect": {"lacks": "error"}}})
     lab.shop.pages["GET /x"] = Told()
     scenario.repeats("Ann", "looks")
