@@ -1,4 +1,4 @@
-"""The `holdfast` command: profiles, the tests, the report. The lab adds the commands for its clusters."""
+"""The `holdfast` command line. The package holdfast_lab adds the commands that manage test clusters."""
 
 from __future__ import annotations
 
@@ -24,58 +24,71 @@ DESCRIPTION = (
     "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."
 )
 
-_NOTIFY = "HOLDFAST_NOTIFY"
+_NOTIFY_VARIABLE = "HOLDFAST_NOTIFY"
 
 
 def _test(options: argparse.Namespace) -> int:
+    """Run `holdfast test` and return its exit code. A dry run checks only the profile and the features."""
     with loading():
         from holdfast.commands.test import run
 
-    os.environ.pop(_NOTIFY, None)  # a secret that child processes must not inherit
+    os.environ.pop(_NOTIFY_VARIABLE, None)  # a secret that child processes must not inherit
     if {"--dry-run", "-d"} & set(options.behave) and not options.failed:
         from holdfast.commands import profile_commands
 
         profile_commands.check_files(Steps().say)
-        Steps().say("A dry run asks no cluster.")
+        Steps().say("This is a dry run, so no cluster is contacted.")
         return run.behave(options.behave, {})
-    how = (options.behave, options.nodes, options.jobs, options.seed)
-    return run.test(*how, notify=options.notify, failed=options.failed, in_cluster=options.in_cluster)
+    return run.test(
+        options.behave,
+        options.nodes,
+        options.jobs,
+        options.seed,
+        notify=options.notify,
+        failed=options.failed,
+        in_cluster=options.in_cluster,
+    )
 
 
 def _report(_: argparse.Namespace) -> int:
+    """Run `holdfast report`, which rebuilds the last run's report."""
     from holdfast.commands.test import run
 
     return run.report_again()
 
 
 def _catalogue(_: argparse.Namespace) -> int:
+    """Run `holdfast catalogue`, which lists every promise with its latest result."""
     from holdfast.commands.test import run
 
     return run.show_catalogue()
 
 
 def _halt(_: argparse.Namespace) -> int:
+    """Run `holdfast halt`, which stops disruptive runs and reverts all faults."""
     from holdfast.commands import profile_commands
 
     return profile_commands.halt(print, Steps().say)
 
 
 def _uninstall(options: argparse.Namespace) -> int:
+    """Run `holdfast uninstall`, which removes holdfast from the cluster."""
     from holdfast.commands.uninstall.command import command
 
     return command(print, dry_run=options.dry_run)
 
 
 def _rights(options: argparse.Namespace) -> int:
+    """Run `holdfast rights`, which prints RBAC manifests."""
     from holdfast.commands.rights import print_rights
 
     return print_rights(options.use, options.user)
 
 
-def _discovered(namespace: str, say: Callable[[str], object], drafted: str = "") -> str:
-    """The text of a profile for a namespace; says what was found there.
+def _discover_profile(namespace: str, echo: Callable[[str], object], draft_file: str = "") -> str:
+    """Inspect a namespace, print what runs there, and return a generated profile as YAML.
 
-    `drafted` is the file of a profile whose journeys count as evidence.
+    `draft_file` is an existing profile. Its journeys help to decide which findings and fixes apply.
     """
     from holdfast.clusters import choice
     from holdfast.discovery import discover
@@ -83,50 +96,55 @@ def _discovered(namespace: str, say: Callable[[str], object], drafted: str = "")
     from holdfast.profiles.files import NO_PROFILE
 
     os.environ["HOLDFAST_PROFILE"] = NO_PROFILE  # it may name the file that is about to be written
-    where = choice.chosen()
+    target = choice.chosen()
     for name in ("HOLDFAST_PLATFORM", "HOLDFAST_KUBECONFIG", "HOLDFAST_CONTEXT"):  # printed commands name them
-        os.environ[name] = where.variables[name]
+        os.environ[name] = target.variables[name]
     try:
-        profile = load_profile(drafted) if drafted else None
+        profile = load_profile(draft_file) if draft_file else None
     except Refusal:  # `holdfast profile check` explains what the draft still lacks
         profile = None
-    seen = discover.discover(where.connect(), namespace, where.context, profile)
-    say(f"In the namespace {seen.namespace} of context {where.context or 'in-cluster'} (because {where.why}):")
-    for line in seen.lines():
-        say(line)
-    return seen.profile()
+    discovery = discover.discover(target.connect(), namespace, target.context, profile)
+    echo(f"In the namespace {discovery.namespace} of context {target.context or 'in-cluster'} (because {target.why}):")
+    for line in discovery.lines():
+        echo(line)
+    return discovery.profile()
 
 
 def _discover(options: argparse.Namespace) -> int:
+    """Run `holdfast discover`, which generates a profile from a namespace."""
     from holdfast.discovery import discover
 
     if not options.output:  # standard output is for the profile alone: it is redirected into a file
-        sys.stdout.write(_discovered(options.namespace, Steps().say))
+        sys.stdout.write(_discover_profile(options.namespace, Steps().say))
         return ExitCode.OK
-    discover.save(_discovered(options.namespace, print), options.output)
-    print(f"Profile: {options.output}. `holdfast profile check {options.output}` says what a run with it would do.")
+    discover.save(_discover_profile(options.namespace, print), options.output)
+    print(f"Wrote the profile to {options.output}. To preview a run, use `holdfast profile check {options.output}`.")
     return ExitCode.OK
 
 
 def _init(options: argparse.Namespace) -> int:
+    """Run `holdfast init`, which creates a workspace in the current folder."""
     from holdfast.base.paths import PROFILE_FILE
     from holdfast.commands.init import init
 
     # A recorded journey changes which advice is safe, so the findings wait until it is in the profile.
-    withheld: list[str] = []
-    say = withheld.append if options.har or options.curl else print
-    discovered = partial(_discovered, options.namespace, say) if options.namespace else None
-    lines = list(init(discovered, options.openapi, har=options.har, curl=options.curl))
-    if withheld:
-        renewed: list[str] = []
-        _discovered(options.namespace, renewed.append, PROFILE_FILE)
-        print(withheld[0], *renewed[1:], sep="\n")  # only the first heading knows why this cluster was chosen
+    first_summary: list[str] = []
+    echo = first_summary.append if options.har or options.curl else print
+    discover_profile = partial(_discover_profile, options.namespace, echo) if options.namespace else None
+    lines = list(init(discover_profile, options.openapi, har=options.har, curl=options.curl))
+    if first_summary:
+        updated_summary: list[str] = []
+        _discover_profile(options.namespace, updated_summary.append, PROFILE_FILE)
+        print(
+            first_summary[0], *updated_summary[1:], sep="\n"
+        )  # only the first heading knows why this cluster was chosen
     for line in lines:
         print(line)
     return ExitCode.OK
 
 
 def _profile(options: argparse.Namespace) -> int:
+    """Run `holdfast profile check`, which validates a profile and previews a run."""
     from holdfast.commands import profile_commands
 
     if options.file is not None:
@@ -135,45 +153,49 @@ def _profile(options: argparse.Namespace) -> int:
 
 
 def _steps(options: argparse.Namespace) -> int:
+    """Run `holdfast steps`, which lists the available steps by means of a behave dry run."""
     from holdfast.profiles import profile_names
     from holdfast.profiles.systems import SYSTEMS
     from holdfast.runner import workspace
 
     formatter = "holdfast.commands.step_catalogue:StepCatalogue"
-    words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
-    # A team gets what fits its profile, unless it asks for a system by name.
-    about = " ".join(options.about) or (options.profile if getattr(options, "profile", None) in SYSTEMS else "")
-    if workspace_dir() == shipped_dir() or about in SYSTEMS:
-        words += [*map(str, feature_dirs()), "-D", "everything"]
-    words += ["-D", f"about={about}"]
-    command, variables = [sys.executable, "-m", "behave", *words], {"HOLDFAST_PROFILE": ",".join(profile_names())}
-    told = subprocess.run(
+    arguments = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
+    # List only the steps that fit the profile, unless an example system is requested by name.
+    search_text = " ".join(options.about) or (options.profile if getattr(options, "profile", None) in SYSTEMS else "")
+    if workspace_dir() == shipped_dir() or search_text in SYSTEMS:
+        arguments += [*map(str, feature_dirs()), "-D", "everything"]
+    arguments += ["-D", f"about={search_text}"]
+    command, variables = [sys.executable, "-m", "behave", *arguments], {"HOLDFAST_PROFILE": ",".join(profile_names())}
+    result = subprocess.run(
         command, cwd=workspace_dir(), env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False
     )
-    sys.stdout.write(told.stdout)
-    return told.returncode
+    sys.stdout.write(result.stdout)
+    return result.returncode
 
 
 def _upgrade(options: argparse.Namespace) -> int:
+    """Run `holdfast upgrade`, which rewrites files that were written for an earlier release."""
     from holdfast.commands.upgrade import upgrade
 
     return upgrade(options.paths, print, dry_run=options.dry_run)
 
 
-def _positive(text: str) -> int:
+def _positive_int(text: str) -> int:
     number = int(text)
     if number < 1:
         raise ValueError(text)
     return number
 
 
-def _web_address(text: str) -> str:
+def _webhook_url(text: str) -> str:
+    """Validate the value of --notify, which must be empty or an HTTP(S) URL."""
     if text and not text.startswith(("https://", "http://")):
-        raise argparse.ArgumentTypeError("a web address begins with https://")  # never what was given: it is a secret
+        # The URL is a secret, so the message must not repeat it.
+        raise argparse.ArgumentTypeError("the URL must start with https:// or http://")
     return text
 
 
-class _Version(argparse.Action):
+class _PrintVersion(argparse.Action):
     def __call__(self, parser: argparse.ArgumentParser, *_: object, **__: object) -> None:
         from importlib.metadata import version  # slow to import
 
@@ -181,11 +203,11 @@ class _Version(argparse.Action):
         parser.exit()
 
 
-def _choosing() -> argparse.ArgumentParser:
-    """The options that every command has, before or after its name."""
+def _common_options() -> argparse.ArgumentParser:
+    """Return a parser for the options that every command accepts, before or after its name."""
     parser = argparse.ArgumentParser(add_help=False, argument_default=argparse.SUPPRESS)
     parser.add_argument("--kubeconfig", metavar="FILE", help="kubeconfig of the cluster (HOLDFAST_KUBECONFIG)")
-    parser.add_argument("--context", metavar="NAME", help="its context (HOLDFAST_CONTEXT)")
+    parser.add_argument("--context", metavar="NAME", help="kubeconfig context to use (HOLDFAST_CONTEXT)")
     parser.add_argument(
         "--profile",
         metavar="NAMES",
@@ -195,49 +217,61 @@ def _choosing() -> argparse.ArgumentParser:
 
 
 def _parser() -> argparse.ArgumentParser:
-    choosing = _choosing()
-    parser = argparse.ArgumentParser(prog="holdfast", description=DESCRIPTION, parents=[choosing])
-    parser.add_argument("--version", action=_Version, nargs=0, help="print the version and exit")
+    """Build the argument parser with all subcommands."""
+    common_options = _common_options()
+    parser = argparse.ArgumentParser(prog="holdfast", description=DESCRIPTION, parents=[common_options])
+    parser.add_argument("--version", action=_PrintVersion, nargs=0, help="print the version and exit")
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
 
     def command(
         name: str, text: str, run: Callable[[argparse.Namespace], int], *, verbatim: bool = False
     ) -> argparse.ArgumentParser:
-        if verbatim:  # no word begins with this character, so none is taken for an option of ours
-            sub = commands.add_parser(name, help=text, prefix_chars="\0", add_help=False)
+        """Add a subcommand with the help text `text`. A `verbatim` command receives its arguments unparsed."""
+        if verbatim:  # no argument can start with NUL, so none is parsed as an option
+            subparser = commands.add_parser(name, help=text, prefix_chars="\0", add_help=False)
         else:
-            sub = commands.add_parser(name, help=text, description=text, parents=[choosing])
-        sub.set_defaults(run=run)
+            subparser = commands.add_parser(name, help=text, description=text, parents=[common_options])
+        subparser.set_defaults(run=run)
         lab.installed().add_commands(name, command)
-        return sub
+        return subparser
 
     init = command(
-        "init", "create holdfast.yaml, features/, steps/ and behave's settings here; overwrites nothing", _init
+        "init", "create holdfast.yaml, features/, steps/ and behave's settings here; keeps your existing files", _init
     )
     init.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
     source = init.add_mutually_exclusive_group()
     source.add_argument("--openapi", metavar="FILE", help="draft a website's actions from this OpenAPI or Swagger file")
-    source.add_argument("--har", metavar="FILE", help="draft actions and a journey from this recording of a browser")
+    source.add_argument("--har", metavar="FILE", help="draft actions and a journey from this browser recording")
     source.add_argument(
         "--curl", metavar="FILE", help="draft actions and a journey from the curl commands in this file"
     )
     command(
-        "status", "show the cluster, its nodes, the deployed examples and active faults", cluster_commands.status
+        "status",
+        "show the cluster, its nodes, deployed examples, active faults and leftover test data",
+        cluster_commands.status,
     ).add_argument(
         "--forget",
         metavar="PREFIX",
         default="",
-        help="stop naming the test data with this prefix, or `all`, once you have removed it",
+        help="dismiss the notice about leftover test data with this prefix, or `all`; does not delete the data",
     )
-    command("doctor", "check this host's prerequisites, with a remedy for each missing one", cluster_commands.doctor)
-    test = command("test", "bring the platform up if needed, run behave, build the report", _test)
+    command(
+        "doctor", "check the prerequisites for the cluster, and show how to fix missing ones", cluster_commands.doctor
+    )
+    test = command("test", "run the scenarios and build the report; starts holdfast's test cluster if needed", _test)
     test.set_defaults(behave=[])
     test.epilog = "Other arguments go to behave: paths, --tags @smoke, --name TEXT, --dry-run, --stop, --junit."
-    test.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
+    test.add_argument(
+        "--nodes",
+        type=int,
+        choices=(1, 3),
+        default=3,
+        help="number of nodes, if holdfast creates the cluster (default: %(default)s)",
+    )
     test.add_argument(
         "--jobs",
-        type=_positive,
-        help="workers for read-only scenarios; disruptive ones run serially after them (default: the profile's, 2)",
+        type=_positive_int,
+        help="number of parallel workers (default: the profile's `jobs`, or 2)",
     )
     test.add_argument("--seed", type=int, help="seed of the scenario order (default: random, printed)")
     test.add_argument(
@@ -248,49 +282,62 @@ def _parser() -> argparse.ArgumentParser:
     )
     test.add_argument(
         "--notify",
-        type=_web_address,
-        default=os.environ.get(_NOTIFY, ""),
+        type=_webhook_url,
+        default=os.environ.get(_NOTIFY_VARIABLE, ""),
         metavar="URL",
-        help=f"post the outcome to this Slack-compatible webhook (default: the variable {_NOTIFY})",
+        help=f"post to this Slack-compatible webhook when faults begin and when the run ends ({_NOTIFY_VARIABLE})",
     )
-    command("report", "build the report of the last run again", _report)
+    command("report", "rebuild the report of the last run", _report)
     command("catalogue", "list every promise with its latest result, and write catalogue.html", _catalogue)
-    command("halt", "revert every fault now", _halt)
+    command("halt", "stop all disruptive runs in the cluster, including other teams', and revert their faults", _halt)
     command(
         "uninstall",
-        "revert the profile's faults and remove its objects; shared ones if nobody else uses them",
+        "stop this profile's runs, revert their faults, and remove holdfast's objects unless other teams use them",
         _uninstall,
-    ).add_argument("--dry-run", action="store_true", help="only say what would be removed")
-    granted = command("rights", "print the RBAC manifests that the suite needs, for `kubectl apply -f -`", _rights)
-    granted.add_argument(
+    ).add_argument("--dry-run", action="store_true", help="only show what would be removed")
+    rights = command("rights", "print the RBAC manifests that holdfast needs, for `kubectl apply -f -`", _rights)
+    rights.add_argument(
         "use",
         nargs="*",
-        help="look (read-only), faults, fences (NetworkPolicies), machines (nodes); default: what the features need",
+        help="permission sets, such as look (no faults; always included), faults, fences (NetworkPolicies) or "
+        "machines (nodes); default: what the profile's features need",
     )
-    granted.add_argument("--user", default="", help="user to bind (default: the ServiceAccount `suite` in `holdfast`)")
-    found = command("discover", "list the workloads and risks in a namespace, and generate a profile", _discover)
-    found.add_argument("-n", "--namespace", required=True, help="the namespace to read; nothing in it is changed")
-    found.add_argument(
-        "-o", "--output", type=Path, metavar="FILE", help="a new file for the profile, else it is printed"
+    rights.add_argument("--user", default="", help="user to bind (default: the ServiceAccount `suite` in `holdfast`)")
+    discover = command("discover", "list the workloads and risks in a namespace, and generate a profile", _discover)
+    discover.add_argument("-n", "--namespace", required=True, help="the namespace to read; nothing in it is changed")
+    discover.add_argument(
+        "-o", "--output", type=Path, metavar="FILE", help="write the profile to this new file (default: print it)"
     )
-    profile = command("profile", "validate a profile, and show what a run would test and disrupt; read-only", _profile)
-    profile.add_argument("action", choices=["check"], help="compare it with its cluster")
+    profile = command(
+        "profile", "validate a profile, and show what a run would test and disrupt; installs the observer", _profile
+    )
+    profile.epilog = (
+        "The check injects no faults. Unless you pass --read-only or --offline, it installs the observer, a DaemonSet "
+        "in the namespace `holdfast`, and signs in to your stores and websites. `holdfast uninstall` removes it."
+    )
+    profile.add_argument("action", choices=["check"], help="validate the profile and compare it with its cluster")
     profile.add_argument(
-        "file", nargs="?", metavar="FILE", help="a profile's file, or a shipped one's name (default: holdfast.yaml)"
+        "file", nargs="?", metavar="FILE", help="a profile file, or a shipped profile's name (default: holdfast.yaml)"
     )
-    profile.add_argument("--offline", action="store_true", help="check only the file, and ask no cluster")
-    profile.add_argument("--read-only", action="store_true", help="install no observer, and so sign in nowhere")
-    profile.add_argument("--full", action="store_true", help="list every fault and pod, also of a large profile")
+    profile.add_argument("--offline", action="store_true", help="validate only the file; do not contact the cluster")
+    profile.add_argument(
+        "--read-only",
+        action="store_true",
+        help="do not install the observer or test logins; still makes server-side dry runs and inspects pods with exec",
+    )
+    profile.add_argument("--full", action="store_true", help="list every fault and pod, without shortening long lists")
     steps = command("steps", "list the steps, each with an example and the values of its parameters", _steps)
     steps.add_argument("about", nargs="*", help="filter by these words, such as `database` or the name of a system")
-    upgrade = command("upgrade", "rewrite profiles, features and imports of an earlier release", _upgrade)
+    upgrade = command(
+        "upgrade", "update profiles, features and imports written for an earlier release; keeps backups", _upgrade
+    )
     upgrade.add_argument("paths", nargs="*", type=Path, metavar="PATH", help="files or folders (default: workspace)")
-    upgrade.add_argument("--dry-run", action="store_true", help="only say what would change")
+    upgrade.add_argument("--dry-run", action="store_true", help="only show what would change")
     return parser
 
 
 def _parse(arguments: Sequence[str]) -> argparse.Namespace:
-    """A command that has a default for `behave`, such as `test`, gets there the arguments that it does not know."""
+    """Parse the command line. Commands that run behave, such as `test`, get unknown arguments in `options.behave`."""
     parser = _parser()
     options, rest = parser.parse_known_args(arguments)
     if options.command == "profile" and not options.file and len(rest) == 1 and not rest[0].startswith("-"):
@@ -302,13 +349,13 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a command; a refusal is one sentence on standard error and an exit code of its own."""
+    """Run the `holdfast` program and return its exit code."""
     print_anything()
     options = _parse(sys.argv[1:] if arguments is None else arguments)
     chosen = {name: getattr(options, name, None) for name in ("kubeconfig", "context", "profile")}
     os.environ.update({f"HOLDFAST_{name.upper()}": value for name, value in chosen.items() if value is not None})
     try:
-        code = _run(options)
+        code = _run_command(options)
         sys.stdout.flush()
     except BrokenPipeError:  # the reader has closed the pipe, as `head` does
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # for what Python still writes when it ends
@@ -316,18 +363,19 @@ def main(arguments: Sequence[str] | None = None) -> int:
     return code
 
 
-def _run(options: argparse.Namespace) -> int:
+def _run_command(options: argparse.Namespace) -> int:
+    """Run the parsed command and return its exit code. Expected errors become a message on standard error."""
     try:
         return int(options.run(options))
     except Refusal as refusal:
         print(f"holdfast: {refusal}", file=sys.stderr)
         return refusal.exit_code
     except CommandFailed as failed:
-        print(f"holdfast: a step failed: {failed}. `holdfast doctor` says what is missing here.", file=sys.stderr)
+        print(f"holdfast: a command failed: {failed}. Run `holdfast doctor` to check prerequisites.", file=sys.stderr)
         return ExitCode.PLATFORM_FAILED
     except OSError as error:
         if error.errno in (errno.EACCES, errno.EROFS, errno.EEXIST, errno.ENOTDIR) and error.filename:
-            remedy = "Check the path and its permissions; HOLDFAST_RUN_DIR names another folder for results."
+            remedy = "Check the path and its permissions. To write results elsewhere, set HOLDFAST_RUN_DIR."
             print(f"holdfast: {error.filename}: {error.strerror}. {remedy}", file=sys.stderr)
             return ExitCode.USAGE
         if error.errno != errno.ENOSPC:
@@ -335,7 +383,7 @@ def _run(options: argparse.Namespace) -> int:
         print(f"holdfast: the disk is full ({error.filename}). Free some space, then run it again.", file=sys.stderr)
         return ExitCode.NO_DISK_SPACE
     except KeyboardInterrupt:
-        print("holdfast: interrupted; the same command goes on where this one stopped.", file=sys.stderr)
+        print("holdfast: interrupted. You can run the same command again.", file=sys.stderr)
         return ExitCode.INTERRUPTED
 
 

@@ -15,61 +15,71 @@ if TYPE_CHECKING:
 
 
 def status(options: argparse.Namespace) -> int:
+    """Print the state of the cluster, its active faults and leftover test data. Return the exit code."""
     from holdfast.clusters import choice
     from holdfast.faults import intents
     from holdfast.kube import ApiError
     from holdfast.observer import agents
 
-    where = choice.settle(print)
-    status = where.platform.status()
+    target = choice.settle(print)
+    status = target.platform.status()
     print(f"{status.name}: {status.summary}")
     for node in status.nodes:
         print(f"  {node.name}  {'on' if node.powered else 'off'}  {node.detail}")
-    namespaces = [one.cluster.namespace for one in where.profiles.values()]
-    own = status.name in lab.installed().kubeconfigs()
-    if status.running and own:
-        cluster = where.connect()
+    namespaces = [profile.cluster.namespace for profile in target.profiles.values()]
+    is_lab_cluster = status.name in lab.installed().kubeconfigs()
+    if status.running and is_lab_cluster:
+        cluster = target.connect()
         for name, namespace in lab.installed().delivered(cluster).items():
             namespaces.append(namespace)
             asleep = is_asleep(cluster, namespace)
-            wake = "; an `up` or `test` that names it wakes it" if asleep else ""
-            print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{wake}")
+            hint = "; select it in `holdfast up` or `holdfast test` to start it again" if asleep else ""
+            print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{hint}")
+    if not status.running:
+        return ExitCode.NO_PLATFORM
     with contextlib.suppress(ApiError):
-        for line in agents.open_observer(where.connect()) if status.running else ():
+        for line in agents.open_observer(target.connect()):
             print(f"  {line}")
-    with contextlib.suppress(ApiError):  # an account that may not read them has injected none
-        for fault in intents.read_all(where.connect()) if status.running else ():
-            print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")
-    if status.running and (namespaces or not own):
-        _tell_leftovers(where.connect(), list(dict.fromkeys(namespaces)), getattr(options, "forget", ""))
-    return ExitCode.OK if status.running else ExitCode.NO_PLATFORM
+    with contextlib.suppress(ApiError):  # an account that may not read fault records has injected no faults
+        for fault in intents.read_all(target.connect()):
+            print(f"  active fault of run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` reverts it")
+    if namespaces or not is_lab_cluster:
+        _print_leftover_data(target.connect(), list(dict.fromkeys(namespaces)), getattr(options, "forget", ""))
+    return ExitCode.OK
 
 
-def _tell_leftovers(cluster: Cluster, namespaces: list[str], forget: str) -> None:
-    """Raises Refusal when there is nothing to forget by that prefix."""
+def _print_leftover_data(cluster: Cluster, namespaces: list[str], forget: str) -> None:
+    """Print notices about test data that runs have left behind, after dismissing those with the prefix `forget`.
+
+    Raises Refusal if no notice has that prefix.
+    """
     from holdfast.kube import ApiError
     from holdfast.observer import leftovers
 
     if not namespaces:
-        print("  test data that runs have left is named for the namespace of a profile, and none was given")
+        print("  leftover test data was not checked, because no profile is selected; pass --profile")
     forgotten = 0
     for namespace in namespaces:
         try:
             if forget:
-                forgotten += leftovers.forget(cluster, namespace, lambda one: forget in (one.prefix, leftovers.ALL))
+                forgotten += leftovers.forget(
+                    cluster, namespace, lambda record: forget in (record.prefix, leftovers.ALL)
+                )
             lines = leftovers.notices(cluster, namespace)
         except ApiError as error:
-            lines = [f"whether runs have left test data in the namespace {namespace} is not known: {error}"]
+            lines = [f"could not check for leftover test data in the namespace {namespace}: {error}"]
         for line in lines:
             print(f"  {line}")
     if forgotten:
-        print(f"  no longer named: the test data of {forgotten} record{'s' * (forgotten > 1)}")
+        noun = "notices" if forgotten > 1 else "notice"
+        print(f"  dismissed {forgotten} {noun} about leftover test data")
     elif forget not in ("", leftovers.ALL):
-        sentence = f"No run that has ended has left test data with the prefix {forget} in {', '.join(namespaces)}."
-        raise Refusal(sentence, "Use the profile of that run, and a prefix that is named above.", ExitCode.USAGE)
+        message = f"No finished run has left test data with the prefix {forget} in {', '.join(namespaces)}."
+        raise Refusal(message, "Use the profile of that run, and a prefix that is listed above.", ExitCode.USAGE)
 
 
 def doctor(_: argparse.Namespace) -> int:
+    """Print the prerequisites of each cluster provider. Only the selected provider affects the exit code."""
     from holdfast.clusters import choice
 
     code, chosen = ExitCode.OK, choice.settle(print).platform

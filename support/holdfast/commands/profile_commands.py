@@ -1,6 +1,6 @@
-"""Commands that need only one of the two, a sound profile or a cluster: `profile check`, a dry run, and `halt`.
+"""`holdfast profile check`, `holdfast halt`, and the file checks of a dry run.
 
-What talks to a cluster is imported late: that takes longer than refusing a file.
+Modules that talk to a cluster are slow to load. They are imported late, so that an invalid file is rejected quickly.
 """
 
 from __future__ import annotations
@@ -23,48 +23,53 @@ if TYPE_CHECKING:
 
 Say = Callable[[str], object]
 
-_PROFILE, _CONTEXT = "HOLDFAST_PROFILE", "HOLDFAST_CONTEXT"
+_PROFILE_VARIABLE, _CONTEXT_VARIABLE = "HOLDFAST_PROFILE", "HOLDFAST_CONTEXT"
 
 
-def check_files(say: Say) -> None:
-    """Reads the catalogue and the chosen profiles, and says so. Raises Refusal, also if a store's client is missing."""
+def check_files(echo: Say) -> None:
+    """Validate the promise catalogue and the selected profiles, without a cluster.
+
+    Raises Refusal if one is invalid, or if a store's client library is missing.
+    """
     promises()
     names = profile_names()
     profiles = []
     for name in names:
         profiles.append(load_profile(name))
-        for path in (path for store in profiles[-1].stores.values() for path in store.workspace_files()):
-            if not (workspace_dir() / path).is_file():
-                remedy = f"Write its path from {workspace_dir()}."
-                raise Refusal(f"The profile {name} names the file {path}, which is not there.", remedy, ExitCode.USAGE)
-        say(f"The profile {name} has no mistakes in itself.")
+        for store in profiles[-1].stores.values():
+            for path in store.workspace_files():
+                if not (workspace_dir() / path).is_file():
+                    message = f"The profile {name} refers to the file {path}, which does not exist."
+                    raise Refusal(message, f"Give its path relative to {workspace_dir()}.", ExitCode.USAGE)
+        echo(f"The profile {name} is valid.")
     from holdfast.observer import bundle
 
     bundle.demand_clients(profiles)
-    os.environ[_PROFILE] = ",".join(names)  # children run in another folder
+    os.environ[_PROFILE_VARIABLE] = ",".join(names)  # children run in another folder
 
 
-def check(say: Say, *, offline: bool, read_only: bool = False, full: bool = False) -> int:
-    """Checks the chosen profiles; unless `offline` against their cluster, and unless `read_only` by trying them.
+def check(echo: Say, *, offline: bool, read_only: bool = False, full: bool = False) -> int:
+    """Validate the selected profiles, print what a run would do, and return the exit code.
 
-    `full`: the list of faults is not shortened.
+    `offline` checks only the files. `read_only` skips installing the observer and testing connections. `full` prints
+    long lists in full.
     """
     if not profile_names():
         raise Refusal(
             "The name of the profile is empty.", "Give its file or name, or fill in holdfast.yaml.", ExitCode.USAGE
         )
-    check_files(say)
-    _tell_records(say)
+    check_files(echo)
+    _print_record_estimates(echo)
     if offline:
-        say("It was not compared with a cluster (--offline).")
+        echo("It was not compared with a cluster (--offline).")
         return ExitCode.OK
     from holdfast.clusters import choice
 
     try:
-        where = choice.settle(say)
-        cluster = where.connect()
+        target = choice.settle(echo)
+        cluster = target.connect()
     except Refusal:
-        say("It was not compared with a cluster; --offline checks only the file.")
+        echo("It was not compared with a cluster; --offline checks only the file.")
         raise
     from holdfast.commands.profile_check.admission import dry_runs_for, with_open_questions, with_own_pods
     from holdfast.commands.profile_check.check import check as compare  # which takes a second to load
@@ -72,92 +77,103 @@ def check(say: Say, *, offline: bool, read_only: bool = False, full: bool = Fals
     from holdfast.commands.profile_check.trial import about_observer, observer_for, tried
 
     code = int(ExitCode.OK)
-    for name, profile in where.profiles.items():
-        checked = compare(cluster, where.platform, name, profile)
+    for name, profile in target.profiles.items():
+        checked = compare(cluster, target.platform, name, profile)
         could_begin = bool(checked.present or not (checked.profile or profile).entries)  # a website needs no workload
         if could_begin and not checked.asleep:
-            for line in about_observer(cluster, where.platform, profile):
-                say(line)
+            for line in about_observer(cluster, target.platform, profile):
+                echo(line)
         if read_only or checked.asleep or checked.exit_code == ExitCode.MISSING_RIGHT or not could_begin:
-            observer: Observer | str = "--read-only" if read_only else "no run could begin"
+            observer: Observer | str = "--read-only" if read_only else "a run could not start"
         else:
-            observer = observer_for(cluster, where.platform, profile)
-        checked = tried(checked, cluster, where.platform, observer)
-        dry = dry_runs_for(checked, cluster, where.platform)
+            observer = observer_for(cluster, target.platform, profile)
+        checked = tried(checked, cluster, target.platform, observer)
+        dry = dry_runs_for(checked, cluster, target.platform)
         checked = with_own_pods(checked, dry, observer if isinstance(observer, str) else "")
-        checked = with_open_questions(with_faults(checked, where.platform, observer, full=full, dry=dry), dry)
-        say("\n".join(checked.lines()))
+        checked = with_open_questions(with_faults(checked, target.platform, observer, full=full, dry=dry), dry)
+        echo("\n".join(checked.lines()))
         code = code or checked.exit_code
     return code
 
 
-def _tell_records(say: Say) -> None:
+def _print_record_estimates(echo: Say) -> None:
+    """Print how many records a run would create in each website."""
     for profile in map(load_profile, profile_names()):
         if any(site.actions or site.write for site in profile.web.values()):
             from holdfast.journeys import amount
 
             for line in amount.lines(profile):
-                say(line)
+                echo(line)
 
 
-def halt(say: Say, remark: Say) -> int:
-    """Ends all faults in the cluster of each chosen profile; a profile or a catalogue may have any mistake."""
+def halt(echo: Say, log: Say) -> int:
+    """Stop disruptive runs and revert all faults in the selected profiles' clusters. Return the exit code.
+
+    This works even if a profile or the promise catalogue is invalid.
+    """
     from holdfast.clusters.choice import wanted_platform
     from holdfast.clusters.existing import EXISTING
 
-    contexts = [context for name in profile_names() for context in _contexts_of(name, remark)]
-    os.environ[_PROFILE] = NO_PROFILE
-    if os.environ.get(_CONTEXT) or wanted_platform() not in ("", EXISTING):
-        contexts = []  # these count before a profile, as for every command
+    contexts: list[str] = []
+    for name in profile_names():
+        contexts += _contexts_of(name, log)
+    os.environ[_PROFILE_VARIABLE] = NO_PROFILE
+    if os.environ.get(_CONTEXT_VARIABLE) or wanted_platform() not in ("", EXISTING):
+        contexts = []  # an explicit context or platform overrides the profile, as in every command
     code = int(ExitCode.OK)
     *others, last = dict.fromkeys(filter(None, contexts)) or [""]
     for context in others:
         try:
-            _halt_in(context, say, remark)
+            _halt_context(context, echo, log)
         except Refusal as refusal:  # the next cluster may still answer
-            remark(str(refusal))
+            log(str(refusal))
             code = refusal.exit_code
-    _halt_in(last, say, remark)
+    _halt_context(last, echo, log)
     return code
 
 
-def _contexts_of(name: str, remark: Say) -> list[str]:
+def _contexts_of(name: str, log: Say) -> list[str]:
+    """Return the kubeconfig contexts that a profile names. If it is invalid, search its text for them."""
     try:
         return [load_profile(name).cluster.context]
     except Refusal as refusal:
-        remark(f"{refusal.sentence.splitlines()[0].rstrip(':.')}. Faults are ended all the same.")
+        log(f"{refusal.sentence.splitlines()[0].rstrip(':.')}. Reverting faults anyway.")
     except Exception as error:  # also a broken feature file or settings module, which loading a profile reads
-        remark(f"The profile {name} could not be loaded ({type(error).__name__}). Faults are ended all the same.")
+        log(f"The profile {name} could not be loaded ({type(error).__name__}). Reverting faults anyway.")
     try:
-        found = contexts_in(file_of(name))
+        contexts = contexts_in(file_of(name))
     except (Refusal, Unreadable):
-        found = []
-    if not found and not os.environ.get(_CONTEXT):
-        remark(f"No context was found in {name}. If the cluster below is not the right one, name it with --context.")
-    return found
+        contexts = []
+    if not contexts and not os.environ.get(_CONTEXT_VARIABLE):
+        log(f"No context was found in {name}. If the cluster below is not the right one, name it with --context.")
+    return contexts
 
 
-def _halt_in(context: str, say: Say, remark: Say) -> None:
+def _halt_context(context: str, echo: Say, log: Say) -> None:
+    """Stop disruptive runs, revert faults and delete probe pods in one cluster. "" means the default context."""
     from holdfast.clusters import choice
     from holdfast.faults import lease
-    from holdfast.faults.halt import halt as mend
+    from holdfast.faults.halt import halt as revert_faults
     from holdfast.kube.errors import ApiError, Forbidden
     from holdfast.observer import probe_pods
 
     if context:
-        os.environ[_CONTEXT] = context
-    where = replace(choice.chosen(), why="the profile says so") if context else choice.chosen()
-    remark(where.summary())
-    cluster = where.connect()
-    there = f"context {cluster.context} at {cluster.server}"
+        os.environ[_CONTEXT_VARIABLE] = context
+    target = replace(choice.chosen(), why="the profile says so") if context else choice.chosen()
+    log(target.summary())
+    cluster = target.connect()
+    location = f"context {cluster.context} at {cluster.server}"
     try:
-        stopped = lease.stop_runs(cluster)  # first: they would break the next thing
-        for line in [*stopped, *(mend(cluster, where.platform) or [f"no fault is open in {there}"])]:
-            say(line)
+        stopped = lease.stop_runs(cluster)  # first, or they would inject their next fault
+        reverted = revert_faults(cluster, target.platform) or [f"no fault is active in {location}"]
+        for line in [*stopped, *reverted]:
+            echo(line)
         for line in probe_pods.remove_left(cluster, older_than=0):
-            say(line)
+            echo(line)
     except ApiError as error:
-        sentence = f"Faults may still be open in {there}: {str(error).rstrip('.')}."
+        message = f"Faults may still be active in {location}: {str(error).rstrip('.')}."
         if isinstance(error, Forbidden):
-            raise Refusal(sentence, "`holdfast rights` prints the roles.", ExitCode.MISSING_RIGHT) from error
-        raise Refusal(sentence, "Run `holdfast halt` again.", ExitCode.NO_PLATFORM) from error
+            raise Refusal(
+                message, "`holdfast rights` prints the RBAC roles to grant.", ExitCode.MISSING_RIGHT
+            ) from error
+        raise Refusal(message, "Run `holdfast halt` again.", ExitCode.NO_PLATFORM) from error

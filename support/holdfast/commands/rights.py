@@ -16,29 +16,34 @@ from holdfast.runner import rbac, rbac_manifest
 
 
 def print_rights(uses: Sequence[str], user: str) -> int:
-    """For these uses, or else for what the profiles promise."""
+    """Print RBAC manifests for the permission sets `uses`, or by default for what the profiles' features need."""
     known = rbac.uses()
     if unknown := [use for use in uses if use not in known]:
-        raise Refusal(f"Rights have no use {unknown[0]!r}.", f"Known: {', '.join(known)}.", ExitCode.USAGE)
+        raise Refusal(f"Unknown permission set {unknown[0]!r}.", f"Choose from: {', '.join(known)}.", ExitCode.USAGE)
     profiles = [load_profile(name) for name in profile_names() or [USUAL]]
-    chosen, machines, privileged = [use for use in known if use in (rbac.ALWAYS, *uses)], True, False
+    chosen = [use for use in known if use in (rbac.ALWAYS, *uses)]
+    has_node_faults = True
+    privileged = False
     with contextlib.suppress(Refusal, ApiError):  # they can be printed before there is any cluster
-        where = choice.chosen()
-        machines = where.platform.node_faults is not None
-        replaced = [rbac_manifest.name_of(one.cluster.namespace, NAMESPACE, user) for one in profiles]
-        privileged = is_privileged_for_others(where.connect(), replaced)
-    needed = [(one, chosen if uses else rbac.uses_promised(one, machines=machines)) for one in profiles]
+        target = choice.chosen()
+        has_node_faults = target.platform.node_faults is not None
+        replaced = [rbac_manifest.name_of(profile.cluster.namespace, NAMESPACE, user) for profile in profiles]
+        privileged = is_privileged_for_others(target.connect(), replaced)
+    needed = [
+        (profile, chosen if uses else rbac.uses_promised(profile, machines=has_node_faults)) for profile in profiles
+    ]
     sys.stdout.write(f"---\n{rbac.manifest(needed, user, privileged=privileged)}")
-    if not all(one.allow.namespaces for one in profiles):
+    if not all(profile.allow.namespaces for profile in profiles):
         for use in (use for use in uses if use in rbac.IN_NAMESPACES):
             sys.stderr.write(f"# `{use}` is printed only for a profile with `allow: {{namespaces: ...}}`.\n")
     return ExitCode.OK
 
 
 def is_privileged_for_others(cluster: Cluster, replaced: Collection[str]) -> bool:
-    """Whether holdfast's namespace admits privileged pods, and a role that is not `replaced` runs the node agent.
+    """Return whether holdfast's namespace admits privileged pods, and another team's node agent may rely on that.
 
-    `kubectl apply` would remove the label with a manifest that lacks it. Raises ApiError.
+    The Roles in `replaced` are ignored. A new manifest must keep the namespace's label, or `kubectl apply` would
+    remove it. Raises ApiError.
     """
     if not rbac_manifest.is_privileged(cluster.get("namespaces", NAMESPACE)):
         return False
@@ -46,4 +51,8 @@ def is_privileged_for_others(cluster: Cluster, replaced: Collection[str]) -> boo
         others = [role for role in cluster.list("roles", NAMESPACE) if role["metadata"]["name"] not in replaced]
     except Forbidden:  # a team prints what an administrator applies
         return True
-    return any("pods/exec" in rule.get("resources", ()) for role in others for rule in role.get("rules") or ())
+    for role in others:
+        for rule in role.get("rules") or ():
+            if "pods/exec" in rule.get("resources", ()):
+                return True
+    return False

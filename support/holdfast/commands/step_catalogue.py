@@ -1,4 +1,4 @@
-"""`holdfast steps`: each step's pattern, docstring, function and an example, then the words of its parameter types."""
+"""`holdfast steps`: lists each step with its docstring, function and an example, then the values of its parameters."""
 
 from __future__ import annotations
 
@@ -21,57 +21,72 @@ from holdfast.runner.vocabulary import all_victims, closed_lists, registered
 from holdfast.scenario.injection.victim import VictimAction
 
 _ORDER = ("given", "when", "then")
-_TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # listed per victim: not every fault applies to each
-_RUNS = re.compile(r"runs [\w.]+:.*")  # no word is looked for in the names of functions
+_FAULT_TYPES = ("Loss", "Trouble")  # listed per victim: not every fault applies to each
+_FUNCTION_REFERENCE = re.compile(r"runs [\w.]+:.*")  # a search ignores the names of functions
 
 
 class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
-    """A formatter of `behave --dry-run` over all features; a sentence that no feature uses is said to be so.
+    """A formatter for `behave --dry-run` that lists all step definitions, and marks those that no feature uses.
 
-    With `-D about=WORDS` it shows only what has to do with these words; the name of a folder of features, such as
-    `postgres`, stands for all that is used there, too. The name of a system leaves out the words of the others.
+    `-D about=TEXT` shows only the steps that mention the text. The name of a feature folder, such as `postgres`, also
+    selects every step used there. The name of an example system hides the parameter values of the other systems.
     """
 
     name = "steps.examples"
     description = "Shows each step with its explanation and an example."
 
     def discover_step_definitions(self) -> None:
-        """Not a copy, as behave makes: that would not know which of two steps wins."""
+        """Use holdfast's step registry itself. behave would make a copy, which loses the precedence between steps."""
         self.step_registry = registry
 
     def update_usage_database_for_feature(self, feature: Any) -> None:
-        """Counts the Background of a Rule, too, which behave leaves out."""
+        """Record which steps a feature uses, including those in a Rule's Background, which behave leaves out."""
         for scenario in feature.walk_scenarios():
             for step in scenario.all_steps:
                 self.update_usage_database_for_step(step)
 
     def report(self) -> None:
-        """Writes the steps in the order Given, When, Then; then the words of their parameter types."""
-        about = str(self.config.userdata.get("about", "")).lower()
+        """Write the steps in the order Given, When, Then, followed by the values of their parameter types."""
+        search_text = str(self.config.userdata.get("about", "")).lower()
         types: set[str] = set()
-        fitting = _fitting(about)
+        describe_types = _type_describer(search_text)
         for kind in _ORDER:
             for definition in sorted(
-                filterfalse(successor, self.step_registry.steps[kind]), key=lambda one: one.pattern
+                filterfalse(successor, self.step_registry.steps[kind]), key=lambda definition: definition.pattern
             ):
                 used = self.step_usage_database.get(definition, [])
-                there = [step for step in used if f"features/{about}/" in step.location.filename]
-                entry, own = _entry(kind, definition, there or used), re.findall(r":(\w+)\}", definition.pattern)
-                if there or about in _RUNS.sub("", "\n".join([entry, *fitting(own)])).lower():
+                used_in_folder = [step for step in used if f"features/{search_text}/" in step.location.filename]
+                entry, step_types = (
+                    _describe_step(kind, definition, used_in_folder or used),
+                    re.findall(r":(\w+)\}", definition.pattern),
+                )
+                if (
+                    used_in_folder
+                    or search_text
+                    in _FUNCTION_REFERENCE.sub("", "\n".join([entry, *describe_types(step_types)])).lower()
+                ):
                     self.stream.write(entry)
-                    types.update(own)
-        self.stream.write("\n".join(fitting(sorted(types))) if types else f'No sentence is about "{about}".\n')
+                    types.update(step_types)
+        if types:
+            self.stream.write("\n".join(describe_types(sorted(types))))
+        else:
+            self.stream.write(f'No step matches "{search_text}".\n')
 
 
-def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
-    example = f"e.g. {kind.title()} {used[0].name}  ({_where(used[0])})" if used else _unused(kind, definition)
-    about = inspect.getdoc(definition.func) or ""
-    lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in about.splitlines() if line)]
-    return "\n".join([*lines, f"    {_runs(definition.func)}", f"    {example}", "", ""])
+def _describe_step(kind: str, definition: Any, usages: Sequence[Any]) -> str:
+    """Return a step definition's paragraph: its pattern, docstring, function and an example from `usages`."""
+    example = (
+        f"e.g. {kind.title()} {usages[0].name}  ({_step_location(usages[0])})"
+        if usages
+        else _make_up_example(kind, definition)
+    )
+    docstring = inspect.getdoc(definition.func) or ""
+    lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in docstring.splitlines() if line)]
+    return "\n".join([*lines, f"    {_describe_function(definition.func)}", f"    {example}", "", ""])
 
 
-def _runs(function: Any) -> str:
-    """Names the function behind a step or a word as module:function, with the consent that its faults need."""
+def _describe_function(function: Any) -> str:
+    """Return "runs module:function" for a step or parameter value, with any opt-in that its faults need."""
     described = getattr(function, "hits", None)
     hits = described if isinstance(described, Sequence) else ()
     needed = {hit.means.consent.key for hit in hits if hit.means.consent and not hit.means.otherwise}
@@ -93,46 +108,54 @@ def _module_name(step_file: Path) -> str:
     return f"{step_file.parent.name}.{step_file.stem}"
 
 
-def _unused(kind: str, definition: Any) -> str:
-    """No shipped feature can have an action or a store of the user's profile."""
+def _make_up_example(kind: str, definition: Any) -> str:
+    """Return the example line for a step that no feature uses.
+
+    Shipped features cannot use the actions or stores of a user's profile, so such steps get a generated example.
+    """
     if not re.search(r":SiteAction}|that it uses", definition.pattern):
         return "(no feature uses it)"
     action = next(iter(step_text.names(registered().profiles)), "signs in")
-    words = {"who": "a customer", "action": action, "limit": "30 seconds", "store": "database", "name": "orders"}
-    words["span"] = words["limit"]
-    return f"e.g. {kind.title()} " + re.sub(r"\{(\w+)(:\w+)?\}", lambda one: words[one[1]], definition.pattern)
+    values = {"who": "a customer", "action": action, "limit": "30 seconds", "store": "database", "name": "orders"}
+    values["span"] = values["limit"]
+    return f"e.g. {kind.title()} " + re.sub(r"\{(\w+)(:\w+)?\}", lambda match: values[match[1]], definition.pattern)
 
 
-def _where(step: Any) -> str:
-    """File and line; a shipped feature as a command line names it, wherever it is installed."""
+def _step_location(step: Any) -> str:
+    """Return a step's `file:line`. The path of a shipped feature is relative, as on the command line."""
     file = Path(step.location.filename).resolve()
     shown = file.relative_to(shipped_dir()) if file.is_relative_to(shipped_dir()) else step.location.filename
     return f"{shown}:{step.location.line}"
 
 
-def _victims(about: str) -> list[str]:
-    """The lines of the victims that have these words in their name or a fault; of all, where none has."""
-    victims = all_victims(about)
-    named = [victim for victim in victims if about in "\n".join([victim.name, *victim.actions()]).lower()]
-    return [
-        line
-        for victim in named or victims
-        for line in (victim.name, *(f"    {fate}, {_runs(action)}" for fate, action in victim.actions().items()))
-    ]
+def _describe_victims(search_text: str) -> list[str]:
+    """Return lines that list the matching fault targets, each with its faults. If none matches, list all."""
+    victims = all_victims(search_text)
+    matching = [victim for victim in victims if search_text in "\n".join([victim.name, *victim.actions()]).lower()]
+    lines: list[str] = []
+    for victim in matching or victims:
+        lines.append(victim.name)
+        for fault, action in victim.actions().items():
+            lines.append(f"    {fault}, {_describe_function(action)}")
+    return lines
 
 
-def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
-    """Gives a paragraph for each parameter type: its words, or the docstring of an open type."""
-    lists = {
-        kind: [f"{word}, {_runs(meaning)}" if callable(meaning) else word for word, meaning in words.items()]
-        for kind, words in closed_lists(system).items()
-    }
+def _type_describer(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
+    """Return a function that describes step parameter types, with the values that apply to `system`."""
+    lists: dict[str, list[str]] = {}
+    for kind, choices in closed_lists(system).items():
+        lists[kind] = [
+            f"{text}, {_describe_function(meaning)}" if callable(meaning) else text for text, meaning in choices.items()
+        ]
     lists["SiteAction"] = [*step_text.names(registered().profiles)] or ["(the profile names no `actions` of a website)"]
-    lists["Victim"] = _victims(system)
+    lists["Victim"] = _describe_victims(system)
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:
-        for name in (one for one in types if one not in _TOLD_WITH_VICTIMS):
-            words = lists.get(name) or [inspect.getdoc(ParseMatcher.TYPE_REGISTRY.get(name)) or ""]
-            yield "\n".join([f"{name} is one of", *(f"    {word}" for word in words), ""])
+        """Yield a paragraph for each parameter type: its allowed values, or its docstring if it has no fixed list."""
+        for name in types:
+            if name in _FAULT_TYPES:
+                continue
+            values = lists.get(name) or [inspect.getdoc(ParseMatcher.TYPE_REGISTRY.get(name)) or ""]
+            yield "\n".join([f"{name} is one of", *(f"    {value}" for value in values), ""])
 
     return paragraphs

@@ -1,9 +1,8 @@
-"""`holdfast init`: makes the current folder a workspace from the files in `template/`, and overwrites nothing."""
+"""`holdfast init`: creates a workspace in the current folder from `template/`, and keeps the user's files."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from itertools import count
 from os.path import lexists
 from pathlib import Path
 
@@ -19,17 +18,22 @@ from holdfast.observer import distributions
 from holdfast.profiles.stores import KINDS
 
 _TEMPLATE = Path(__file__).with_name("template")
-_JOURNEY = "features/journey.feature"
-_IGNORED = "results/\nruns/\nlatest/\nproofs/\nhistory.jsonl\n"
+_JOURNEY_FEATURE = "features/journey.feature"
+_REPORTS_GITIGNORE = "results/\nruns/\nlatest/\nproofs/\nhistory.jsonl\n"
 
 
 def init(
-    discovered: Callable[[], str] | None, openapi: str | None = None, *, har: str | None = None, curl: str | None = None
+    discover_profile: Callable[[], str] | None,
+    openapi: str | None = None,
+    *,
+    har: str | None = None,
+    curl: str | None = None,
 ) -> Iterator[str]:
-    """Writes what is missing, and yields a line for each file. `discovered` returns the text of the profile.
+    """Create the missing workspace files, and yield the lines to print.
 
-    The draft from the file `openapi`, `har` or `curl` becomes the profile, or lies beside it where there is another.
-    A recording's goes into a discovered profile.
+    `discover_profile` returns a profile that is generated from the cluster. Actions drafted from the file `openapi`,
+    `har` or `curl` become the profile, or are written to a separate file if there already is one. A draft from `har` or
+    `curl` is merged into a discovered profile where possible.
     """
     settings = behave_project.behave_settings()
     project = behave_project.configured_project(settings)
@@ -37,25 +41,30 @@ def init(
     drafts = ((kind, read(file)) for kind, file, read in readers if file is not None)
     kind, draft = next(drafts, ("", None))  # first: if it fails, nothing is written
     names = [PROFILE_FILE, "environment.py", "behave.ini", "features/example.feature", "steps/example_steps.py"]
-    files = {name: (_TEMPLATE / name).read_text(encoding="utf-8") for name in names} | {"reports/.gitignore": _IGNORED}
+    files = {name: (_TEMPLATE / name).read_text(encoding="utf-8") for name in names} | {
+        "reports/.gitignore": _REPORTS_GITIGNORE
+    }
     profile = Path(PROFILE_FILE)
-    free = not profile.exists() or profile.read_bytes() == files[PROFILE_FILE].encode()
-    if discovered and free:
-        files[PROFILE_FILE] = discovered()  # first: if it fails, nothing is written
+    may_write_profile = not profile.exists() or profile.read_bytes() == files[PROFILE_FILE].encode()
+    if discover_profile and may_write_profile:
+        files[PROFILE_FILE] = discover_profile()  # first: if it fails, nothing is written
         profile.unlink(missing_ok=True)  # our own template, unchanged
-    elif discovered:
-        yield f"{PROFILE_FILE} exists, so the namespace was not read: `holdfast discover` prints a profile of it."
-    told = [*draft.lines, *draft.unjoined] if draft else []
-    if draft and free and not discovered:
+    elif discover_profile:
+        yield f"{PROFILE_FILE} exists, so the namespace was not read. To generate a profile, run `holdfast discover`."
+    messages = [*draft.lines, *draft.unjoined] if draft else []
+    if draft and may_write_profile and not discover_profile:
         files[PROFILE_FILE] = draft.profile
         profile.unlink(missing_ok=True)
-    elif draft and free and kind != "openapi" and (both := joined(files[PROFILE_FILE], draft.site)):
-        files |= {PROFILE_FILE: both.profile} | ({_JOURNEY: both.feature} if both.feature else {})
-        told = [*draft.lines, f"The actions are below the website at {both.url}, which was discovered."]
+    elif draft and may_write_profile and kind != "openapi" and (merged := joined(files[PROFILE_FILE], draft.site)):
+        files[PROFILE_FILE] = merged.profile
+        if merged.feature:
+            files[_JOURNEY_FEATURE] = merged.feature
+        messages = [*draft.lines, f"Added the actions to the discovered website at {merged.url}."]
     elif draft:
-        files[beside := _place_for(kind, draft.profile)] = draft.profile
+        draft_file = _draft_file_name(kind, draft.profile)
+        files[draft_file] = draft.profile
         wanted = "the `actions` that you need" if kind == "openapi" else "`journey` and `actions`"
-        told.append(f"Copy {wanted} from {beside} below your website in {PROFILE_FILE}.")
+        messages.append(f"Copy {wanted} from {draft_file} into your website's entry in {PROFILE_FILE}.")
     if project or any(Path("features").rglob("*.feature")):
         del files["features/example.feature"], files["steps/example_steps.py"]
     if project:
@@ -79,23 +88,35 @@ def init(
             yield f"created {name}"
         except FileExistsError:
             yield f"kept    {name}"
-    yield from told
-    yield from _missing_clients(files[PROFILE_FILE]) if free else ()
+    yield from messages
+    if may_write_profile:
+        yield from _missing_clients(files[PROFILE_FILE])
     yield "Unless the profile names an `observer.image`, the observer's pods pull python:3.11 from Docker Hub."
     yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
-    if _JOURNEY in files:
-        yield f"`holdfast test {_JOURNEY}` crashes the database under the recorded journey."
+    if _JOURNEY_FEATURE in files:
+        yield f"To crash the database while the recorded journey runs, use `holdfast test {_JOURNEY_FEATURE}`."
 
 
 def _missing_clients(profile: str) -> Iterator[str]:
+    """Yield installation advice if a store in the YAML text `profile` needs a client library that is missing."""
     keys = yaml.safe_load(profile) or {}
     try:
-        distributions.needed([one for key in KINDS if keys.get(key) for one in KINDS[key].requires])
+        requirements: list[str] = []
+        for key in KINDS:
+            if keys.get(key):
+                requirements.extend(KINDS[key].requires)
+        distributions.needed(requirements)
     except Refusal as refusal:
         yield f"{refusal.sentence} {refusal.remedy}"
 
 
-def _place_for(kind: str, draft: str) -> str:
-    """The first name that is free, or whose file has this very draft."""
-    names = (Path(f"holdfast.{kind}{f'-{number}' * (number > 1)}.yaml") for number in count(1))
-    return next(one for one in names if not lexists(one) or (one.is_file() and one.read_bytes() == draft.encode())).name
+def _draft_file_name(kind: str, draft: str) -> str:
+    """Return the first name `holdfast.<kind>[-N].yaml` that is unused, or whose file already contains `draft`."""
+    path = Path(f"holdfast.{kind}.yaml")
+    number = 1
+    while lexists(path):
+        if path.is_file() and path.read_bytes() == draft.encode():
+            break
+        number += 1
+        path = Path(f"holdfast.{kind}-{number}.yaml")
+    return path.name

@@ -29,7 +29,7 @@ def behave_settings() -> dict[str, dict[str, Any]]:
 
 def configured_project(settings: dict[str, dict[str, Any]]) -> Path | None:
     """Return the project folder that `paths` points into, unless it is the current folder or its features/."""
-    folder = workspace.find_project(_merged(settings).get("paths", []))
+    folder = workspace.find_project(_merge_settings(settings).get("paths", []))
     if folder is None or folder == Path.cwd() / "features" or Path.cwd() not in folder.parents:
         return None
     return folder
@@ -37,7 +37,7 @@ def configured_project(settings: dict[str, dict[str, Any]]) -> Path | None:
 
 def advice(settings: dict[str, dict[str, Any]]) -> Iterator[str]:
     """Yield the lines that `holdfast init` prints about the existing configuration."""
-    merged, main_file = _merged(settings), list(settings)[-1]
+    merged, main_file = _merge_settings(settings), list(settings)[-1]
     yield f"kept    {', '.join(settings)}; `holdfast test` works as it is"
     if not merged.get("runner", "").startswith("holdfast."):
         if main_file.endswith(".toml"):
@@ -54,7 +54,8 @@ def advice(settings: dict[str, dict[str, Any]]) -> Iterator[str]:
         yield "Your `paths` setting limits a run to those features. Add a shipped folder, such as features/web, to it."
 
 
-def _merged(settings: dict[str, dict[str, Any]]) -> dict[str, Any]:
+def _merge_settings(settings: dict[str, dict[str, Any]]) -> dict[str, Any]:
+    """Merge the settings of all configuration files. Later files override earlier ones."""
     merged: dict[str, Any] = {}
     for values in settings.values():
         merged.update(values)

@@ -1,9 +1,10 @@
-"""`holdfast profile check` tells which scenarios admission control would make a run skip."""
+"""Predicts which scenarios a run would skip because admission control denies holdfast's pods."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import partial
 
 from holdfast.base.errors import ExitCode, Skipped
 from holdfast.clusters.base import ClusterProvider
@@ -20,92 +21,111 @@ from holdfast.runner.equipment import source_of_pods
 from holdfast.runner.step_faults import BREAKING
 from holdfast.runner.tags import promise_ids
 
-_WITHIN_S = 20.0  # for those that are asked at once
-_PROBED = "needs.network_policies"
+_TIMEOUT_S = 20.0  # for all concurrent dry runs together
+_NEEDS_PROBE_PODS = "needs.network_policies"
 
 
-def dry_runs_for(checked: Checked, cluster: Cluster, platform: ClusterProvider) -> DryRuns | None:
-    """None where no run could begin anyway, or the API server does not answer."""
-    if checked.profile is None or not checked.chosen or checked.exit_code == ExitCode.MISSING_RIGHT:
+def dry_runs_for(result: Checked, cluster: Cluster, platform: ClusterProvider) -> DryRuns | None:
+    """Return a client for server-side dry runs, or None if no run could start or an API request fails."""
+    if result.profile is None or not result.chosen or result.exit_code == ExitCode.MISSING_RIGHT:
         return None
     try:
-        source = source_of_pods([checked.profile], platform, cluster)
-        return DryRuns(cluster, source, checked.profile.cluster.namespace, [checked.profile])
+        source = source_of_pods([result.profile], platform, cluster)
+        return DryRuns(cluster, source, result.profile.cluster.namespace, [result.profile])
     except ApiError:
         return None
 
 
-def with_own_pods(checked: Checked, dry: DryRuns | None, installing: str) -> Checked:
-    """Without the scenarios whose observer, janitor or probe pods are denied. `installing`: why no observer came."""
-    if dry is None:
-        return checked
-    used = {tag for _, tags in checked.chosen for tag in tags}
-    wanted: Mapping[str, Callable[[], None]] = {
-        "observer": dry.observer,
-        "suite": dry.in_cluster,
-        **({"janitor": dry.janitor} if used & BREAKING else {}),
-        **({"probes": dry.probe_pods} if _PROBED in used else {}),
-    }
-    answers = at_once({name: _asking(ask) for name, ask in wanted.items()}, _WITHIN_S)
-    for error in (one for one in answers.values() if isinstance(one, ApiError)):
-        dry.note(error)
-    why = {name: told for name, told in answers.items() if isinstance(told, str) and told}
-    observer = installing if denial(installing) else why.get("observer", "")
+def with_own_pods(result: Checked, dry_runs: DryRuns | None, install_error: str) -> Checked:
+    """Return `result` with scenarios marked as skipped if admission control denies the pods that they need.
 
-    def reason(tags: set[str]) -> str:
-        janitor, probes = why.get("janitor", ""), why.get("probes", "")
-        return observer or (janitor if tags & BREAKING else "") or (probes if _PROBED in tags else "")
+    Those are the observer, the janitor and probe pods. `install_error` says why the observer was not installed.
+    """
+    if dry_runs is None:
+        return result
+    all_tags: set[str] = set()
+    for _, tags in result.chosen:
+        all_tags.update(tags)
+    requests: dict[str, Callable[[], None]] = {"observer": dry_runs.observer, "suite": dry_runs.in_cluster}
+    if all_tags & BREAKING:
+        requests["janitor"] = dry_runs.janitor
+    if _NEEDS_PROBE_PODS in all_tags:
+        requests["probes"] = dry_runs.probe_pods
+    responses = at_once({name: partial(_denial_reason, request) for name, request in requests.items()}, _TIMEOUT_S)
+    denials: dict[str, str] = {}
+    for name, response in responses.items():
+        if isinstance(response, ApiError):
+            dry_runs.note(response)
+        elif response:
+            denials[name] = response
+    observer_denial = install_error if denial(install_error) else denials.get("observer", "")
 
-    checked = without(checked, [reason(tags) for _, tags in checked.chosen])
-    if "suite" in why and not observer:
-        return replace(checked, open=[*checked.open, f"`holdfast test --in-cluster` would not begin: {why['suite']}."])
-    return checked
+    def skip_reason(tags: set[str]) -> str:
+        """Return why a scenario with these tags would be skipped, or "" if it would run."""
+        if observer_denial:
+            return observer_denial
+        if tags & BREAKING and "janitor" in denials:
+            return denials["janitor"]
+        return denials.get("probes", "") if _NEEDS_PROBE_PODS in tags else ""
+
+    result = without(result, [skip_reason(tags) for _, tags in result.chosen])
+    if "suite" in denials and not observer_denial:
+        warning = f"`holdfast test --in-cluster` would not start: {denials['suite']}."
+        return replace(result, open=[*result.open, warning])
+    return result
 
 
-def _asking(ask: Callable[[], None]) -> Callable[[], str]:
-    def asked() -> str:
-        try:
-            ask()
-        except Skipped as why:
-            return str(why)
-        return ""
-
-    return asked
+def _denial_reason(dry_run: Callable[[], None]) -> str:
+    """Perform a server-side dry run. Return why it was denied, or "" if it was not."""
+    try:
+        dry_run()
+    except Skipped as skip:
+        return str(skip)
+    return ""
 
 
-def without(checked: Checked, reasons: list[str]) -> Checked:
-    """Moves each chosen scenario that has a reason among the skipped ones."""
-    skipped = {reason: list(skips) for reason, skips in checked.skipped.items()}
-    pairs = list(zip(checked.chosen, reasons, strict=True))
-    names = (bare_name_of(scenario) for _, scenario in checked.breaking)
+def without(result: Checked, reasons: list[str]) -> Checked:
+    """Return `result` with some of its scenarios marked as skipped.
+
+    `reasons` has one skip reason for each scenario in `result.chosen`. An empty reason keeps the scenario.
+    """
+    skipped = {reason: list(skips) for reason, skips in result.skipped.items()}
+    pairs = list(zip(result.chosen, reasons, strict=True))
+    names = (bare_name_of(scenario) for _, scenario in result.breaking)
     for (title, tags), reason in pairs:
         name = next(names) if tags & BREAKING else ""
         if reason:
             skipped.setdefault(reason, []).append(Skip(promise_ids(tags) or [title], name))
-    of_faults = [reason for (_, tags), reason in pairs if tags & BREAKING]
-    breaking = [one for one, reason in zip(checked.breaking, of_faults, strict=True) if not reason]
-    chosen = [one for one, reason in pairs if not reason]
-    return replace(checked, chosen=chosen, skipped=skipped, breaking=breaking, hit=checked.hit if breaking else [])
+    disruptive_reasons = [reason for (_, tags), reason in pairs if tags & BREAKING]
+    breaking = [scenario for scenario, reason in zip(result.breaking, disruptive_reasons, strict=True) if not reason]
+    chosen = [scenario for scenario, reason in pairs if not reason]
+    return replace(result, chosen=chosen, skipped=skipped, breaking=breaking, hit=result.hit if breaking else [])
 
 
-def with_open_questions(checked: Checked, dry: DryRuns | None) -> Checked:
-    """With what no dry run has settled."""
-    if dry is None:
-        return checked
-    lines = [f"No dry run was possible of {what}: a run may find that a policy denies them." for what in dry.untried]
-    if checked.breaking and checked.snapshot:
-        lines += _pull_warnings(checked, checked.snapshot, dry)
-    return replace(checked, open=[*checked.open, *lines])
+def with_open_questions(result: Checked, dry_runs: DryRuns | None) -> Checked:
+    """Return `result` with warnings about what the dry runs could not verify, such as image pulls."""
+    if dry_runs is None:
+        return result
+    lines = [
+        f"Could not dry-run {objects}, so an admission policy may still deny them." for objects in dry_runs.untried
+    ]
+    if result.breaking and result.snapshot:
+        lines += _pull_warnings(result, result.snapshot, dry_runs)
+    return replace(result, open=[*result.open, *lines])
 
 
-def _pull_warnings(checked: Checked, cluster: Cluster, dry: DryRuns) -> Iterator[str]:
-    profile, warned = checked.profile, dict[str, list[str]]()
-    for name, entry in profile.entries.items() if profile and dry.source.pull_secret else ():
+def _pull_warnings(result: Checked, cluster: Cluster, dry_runs: DryRuns) -> Iterator[str]:
+    """Yield warnings about workloads whose pods may be unable to pull the image of an ephemeral container."""
+    profile = result.profile
+    if not profile or not dry_runs.source.pull_secret:
+        return
+    names_by_reason: dict[str, list[str]] = {}
+    for name, entry in profile.entries.items():
         try:
-            for pod in instances(cluster, profile.cluster.namespace if profile else "", entry)[:1]:
-                warned.setdefault(pull_warning(cluster, pod, dry.source), []).append(name)
-        except ApiError:  # told among the differences
+            for pod in instances(cluster, profile.cluster.namespace, entry)[:1]:
+                names_by_reason.setdefault(pull_warning(cluster, pod, dry_runs.source), []).append(name)
+        except ApiError:  # already reported as a difference from the profile
             continue
-    for why, names in warned.items():
-        if why:
-            yield f"Warning: a crash of {', '.join(names)} by an ephemeral container may be skipped, because {why}."
+    for reason, names in names_by_reason.items():
+        if reason:
+            yield f"Warning: a crash of {', '.join(names)} by an ephemeral container may be skipped, because {reason}."

@@ -1,4 +1,4 @@
-"""Compares the ways in that a profile names with the Services of its namespace. This only reads."""
+"""Checks that the endpoints in a store's `writes_to` exist. This module changes nothing."""
 
 from __future__ import annotations
 
@@ -11,51 +11,63 @@ from holdfast.profiles.ways import Way, WaysSection
 
 
 def wrong_ways(cluster: Cluster, namespace: str, entry: object, *, asleep: bool) -> list[str]:
-    """Each way of `writes_to` on which no connection can be made, with the remedy."""
+    """Return an error message, with a fix, for each endpoint in a store's `writes_to` that does not exist."""
     if not (isinstance(entry, WaysSection) and entry.writes_to):
         return []
-    services = {one["metadata"]["name"]: one["spec"] for one in cluster.list("services", namespace)}
-    found = []
+    services = {body["metadata"]["name"]: body["spec"] for body in cluster.list("services", namespace)}
+    messages = []
     endpoints: list[Way] = []
-    for way in entry.ways:
-        if way.port:
-            endpoints += way.hosts
-    for way in endpoints:
-        host, _, service = way.name.rpartition(".")
+    for endpoint in entry.ways:
+        if endpoint.port:
+            endpoints += endpoint.hosts
+    for endpoint in endpoints:
+        host, _, service = endpoint.name.rpartition(".")
         if service not in services:
-            wrong = f"there is no Service {service}; {_other_name(service, services)}"
+            problem = f"there is no Service {service}; {_suggest_service(service, services)}"
         elif host:
-            wrong = "" if asleep else _wrong_host(cluster, namespace, host, service)
+            problem = "" if asleep else _host_problem(cluster, namespace, host, service)
         else:
-            wrong = _wrong_port(way, services[service])
-        if wrong:
-            found.append(f'`writes_to` names "{way.word}", but {wrong}{_to_ask(way, entry.asked)}')
-    return found
+            problem = _port_problem(endpoint, services[service])
+        if problem:
+            messages.append(
+                f'`writes_to` names "{endpoint.word}", but {problem}{_suggest_keyword(endpoint, entry.asked)}'
+            )
+    return messages
 
 
-def _other_name(name: str, services: Collection[str]) -> str:
+def _suggest_service(name: str, services: Collection[str]) -> str:
+    """Return a hint for an unknown Service name, with the closest existing name if there is one."""
     close = difflib.get_close_matches(name, services, n=1)
-    return f"did you mean {close[0]}?" if close else "name one of this namespace, as `holdfast discover` does."
+    return f"did you mean {close[0]}?" if close else "use a Service in this namespace; `holdfast discover` finds them."
 
 
-def _to_ask(way: Way, asked: Sequence[str]) -> str:
-    return "".join(f" To ask the {one}, write `{one}`." for one in asked if one.lower() == way.name)
+def _suggest_keyword(endpoint: Way, keywords: Sequence[str]) -> str:
+    """Return a hint if the endpoint is a keyword such as `Sentinels` written in lower case, and otherwise ""."""
+    matches = [keyword for keyword in keywords if keyword.lower() == endpoint.name]
+    return "".join(f" To find the primary through the {keyword}, write `{keyword}`." for keyword in matches)
 
 
-def _wrong_port(way: Way, spec: Json) -> str:
-    """A headless Service and an ExternalName only resolve, so any port passes."""
-    ports = [int(one["port"]) for one in spec.get("ports") or []]
-    if way.port in ports or spec.get("clusterIP") == "None" or spec.get("type") == "ExternalName":
+def _port_problem(endpoint: Way, spec: Json) -> str:
+    """Return an error message if the Service does not expose the endpoint's port, and otherwise "".
+
+    Headless and ExternalName Services are only DNS names, so any port is accepted for them.
+    """
+    ports = [int(port["port"]) for port in spec.get("ports") or []]
+    if endpoint.port in ports or spec.get("clusterIP") == "None" or spec.get("type") == "ExternalName":
         return ""
-    return f"that Service has no port {way.port}; write {' or '.join(f'{way.name}:{one}' for one in ports)}."
+    alternatives = " or ".join(f"{endpoint.name}:{port}" for port in ports)
+    return f"that Service has no port {endpoint.port}; write {alternatives}."
 
 
-def _wrong_host(cluster: Cluster, namespace: str, host: str, service: str) -> str:
-    """DNS knows an endpoint by its hostname, or by its address with dashes."""
-    known = set[str | None]()
+def _host_problem(cluster: Cluster, namespace: str, host: str, service: str) -> str:
+    """Return an error message if no pod matches the DNS name `<host>.<service>`, and otherwise "".
+
+    DNS knows an endpoint by its hostname, or by its IP address with dashes.
+    """
+    hosts = set[str | None]()
     for pod in cluster.list("pods", namespace):
-        known |= {pod["metadata"]["name"], pod["spec"].get("hostname")}
+        hosts |= {pod["metadata"]["name"], pod["spec"].get("hostname")}
     for body in cluster.list("endpointslices", namespace, f"kubernetes.io/service-name={service}"):
-        for one in body.get("endpoints") or []:
-            known |= {one.get("hostname"), *(re.sub(r"[.:]", "-", ip) for ip in one["addresses"])}
-    return "" if host in known else f"there is no pod {host}; write <pod>.{service} with the name of the primary's pod."
+        for endpoint in body.get("endpoints") or []:
+            hosts |= {endpoint.get("hostname"), *(re.sub(r"[.:]", "-", ip) for ip in endpoint["addresses"])}
+    return "" if host in hosts else f"there is no pod {host}; write <pod>.{service} with the name of the primary's pod."

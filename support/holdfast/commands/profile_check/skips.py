@@ -1,4 +1,4 @@
-"""The scenarios that `holdfast profile check` finds would be skipped, and how it tells them."""
+"""Explains which scenarios a run would skip, for `holdfast profile check`."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from holdfast.profiles import Profile
 from holdfast.profiles.stores import KINDS
 from holdfast.runner.tags import Tag
 
-OTHER_SHAPE = "they are written for another shape or kind of store"  # nothing in the profile can make these run
-_SHAPES = ("leader", "no_leader", "no_failover", "external", "pods", "all_promises")
-_NAMED = 3  # scenarios below one reason
+OTHER_SHAPE = "they are written for another topology or kind of store"  # nothing in the profile can make these run
+_TOPOLOGY_NEEDS = ("leader", "no_leader", "no_failover", "external", "pods", "all_promises")
+_MAX_NAMES_PER_REASON = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,31 +22,42 @@ class Skip:
     name: str = ""
 
 
-def why_skipped(needs: Sequence[Tag], lack: Callable[[Tag], str], profile: Profile) -> str:
-    """What a scenario lacks. Where it is not meant for this store, its other needs are not asked."""
-    of_store = {tag: tag.name.rpartition(".")[2] for tag in needs if _is_of_store(tag, profile)}
-    shapes = _SHAPES if profile.outside else (*_SHAPES, "fail_over")
-    if any(lack(tag) for tag, part in of_store.items() if part in shapes):
+def why_skipped(needs: Sequence[Tag], unmet_need: Callable[[Tag], str], profile: Profile) -> str:
+    """Return why a scenario with these `@needs` tags would be skipped, or "" if it would run.
+
+    `unmet_need` explains one tag. If the scenario is for another kind of store, its other tags are not checked.
+    """
+    store_needs = {tag: tag.name.rpartition(".")[2] for tag in needs if _is_store_tag(tag, profile)}
+    topology_needs = _TOPOLOGY_NEEDS if profile.outside else (*_TOPOLOGY_NEEDS, "fail_over")
+    if any(unmet_need(tag) for tag, need in store_needs.items() if need in topology_needs):
         return OTHER_SHAPE
-    first = [tag for tag, part in of_store.items() if part == "failover" and lack(tag)]
-    return "; ".join(dict.fromkeys(filter(None, map(lack, first or needs))))
+    unmet_failover = [tag for tag, need in store_needs.items() if need == "failover" and unmet_need(tag)]
+    return "; ".join(dict.fromkeys(filter(None, map(unmet_need, unmet_failover or needs))))
 
 
-def _is_of_store(tag: Tag, profile: Profile) -> bool:
+def _is_store_tag(tag: Tag, profile: Profile) -> bool:
+    """Return whether a `@needs` tag is about a store, as in `@needs.database.failover`."""
     word = tag.name.split(".")[1]
     return word in profile.nouns or word in KINDS
 
 
 def lines(skipped: Mapping[str, Sequence[Skip]], running: Collection[str]) -> Iterator[str]:
-    """A line for each reason. A scenario is named where its promises do not tell it from one that would run."""
+    """Yield a line for each skip reason, with the affected promises.
+
+    A scenario is also listed by name if one of its promises is among those that are still `running`.
+    """
     for reason, skips in skipped.items():
         if reason == OTHER_SHAPE:
             continue
-        promises = dict.fromkeys(promise for one in skips for promise in one.promises)
+        promises: dict[str, None] = {}
+        names: list[str] = []
+        for skip in skips:
+            promises.update(dict.fromkeys(skip.promises))
+            if skip.name and skip.name not in names and any(promise in running for promise in skip.promises):
+                names.append(skip.name)
         yield f"{len(skips)} would be skipped, because {reason}: {', '.join(promises)}"
-        names = [*dict.fromkeys(one.name for one in skips if one.name and any(its in running for its in one.promises))]
-        yield from (f'  "{name}"' for name in names[:_NAMED])
-        if names[_NAMED:]:
-            yield f"  and {len(names) - _NAMED} more"
+        yield from (f'  "{name}"' for name in names[:_MAX_NAMES_PER_REASON])
+        if names[_MAX_NAMES_PER_REASON:]:
+            yield f"  and {len(names) - _MAX_NAMES_PER_REASON} more"
     if others := skipped.get(OTHER_SHAPE):
         yield f"{len(others)} do not apply, because {OTHER_SHAPE}."

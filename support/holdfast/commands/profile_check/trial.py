@@ -1,4 +1,4 @@
-"""`holdfast profile check` tries a profile from where the observer stands: it signs in and asks, and writes nothing."""
+"""The connection tests of `holdfast profile check`. They sign in and read through the observer, and write nothing."""
 
 from __future__ import annotations
 
@@ -43,16 +43,19 @@ from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
 
-_AT_ONCE = 16  # subjects
-_BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to take ten
-_NAMED = 5  # actions that were not tried
-_NO_PAGE = (401, 403, 404)  # discover cannot know which paths are pages
-_OF_PODS = (rules.INCOMPLETE, rules.OUTDATED_PODS)
+_MAX_THREADS = 16
+_BEGIN_S = 4.0  # no further test starts after this, so that the whole check takes about ten seconds
+_MAX_LISTED_ACTIONS = 5
+_NOT_PUBLIC_STATUSES = (401, 403, 404)  # discover cannot know which paths are pages
+_POD_HEALTH_RULES = (rules.INCOMPLETE, rules.OUTDATED_PODS)
 TROUBLE = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)
 
 
 def about_observer(cluster: Cluster, platform: ClusterProvider, profile: Profile) -> list[str]:
-    """What installing the observer costs, and a warning of an open one; nothing if the account cannot see that."""
+    """Return lines about the resources that the observer will use, and a warning if an installed one is unprotected.
+
+    The list is empty if the account cannot read that information.
+    """
     try:
         source = source_of_pods([profile], platform, cluster)
         return [agents.forecast(cluster, source, [completed(profile, cluster)]), *agents.open_observer(cluster)]
@@ -61,16 +64,19 @@ def about_observer(cluster: Cluster, platform: ClusterProvider, profile: Profile
 
 
 @dataclass(slots=True)
-class _Asked:
-    """What the stores have told, beside what was known without asking them."""
+class _StoreFacts:
+    """The stores' findings and primaries, which the connection tests update."""
 
-    around: Namespace | None
+    namespace: Namespace | None
     findings: dict[str, Sequence[Finding]]
     primaries: dict[str, str] = field(default_factory=dict)
 
 
 def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) -> Observer | str:
-    """Installs the observer if need be; or why there is none. It is waited for only while a node is starting it."""
+    """Install the observer if necessary and return its client, or return a message that says why that failed.
+
+    This waits only while a node is actually starting the observer's pod.
+    """
     try:
         observer = Observer(cluster, "check", [completed(profile, cluster)])
         source = source_of_pods([profile], platform, cluster)
@@ -82,144 +88,183 @@ def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) 
 
 
 def tried(checked: Checked, cluster: Cluster, platform: ClusterProvider, observer: Observer | str) -> Checked:
-    """With what each store, website and stop condition of the profile has answered."""
-    return _with_stop_conditions(_with_subjects(checked, cluster, platform, observer), cluster, observer)
+    """Test the connection to each store, website and stop condition, and return `checked` with the results.
+
+    If there is no observer, `observer` is the reason.
+    """
+    return _with_stop_conditions(_with_stores_and_websites(checked, cluster, platform, observer), cluster, observer)
 
 
 def _with_stop_conditions(checked: Checked, cluster: Cluster, observer: Observer | str) -> Checked:
+    """Evaluate each `stop_when` condition once, and return `checked` with the results."""
     if checked.profile is None or not checked.profile.stop_when:
         return checked
     if isinstance(observer, str) or checked.asleep:
-        why = "it is asleep" if checked.asleep else observer
-        return replace(checked, tried=[*checked.tried, f"The stop conditions were not tried: {why}."])
-    readings = StopConditions(checked.profile, cluster, lambda: observer).tried()
-    wrong = [
-        redact(f"stop_when: {one}, so a run would break nothing\n    {one.detail}") for one in readings if one.trips
-    ]
-    well = [f"  {one}" for one in readings if not one.trips]
-    lines = [f"Stop conditions that would let a run go on, read from the namespace {NAMESPACE}:", *well] if well else []
-    return replace(checked, differences=[*checked.differences, *wrong], tried=[*checked.tried, *lines])
+        reason = "the system is scaled to zero" if checked.asleep else observer
+        return replace(checked, tried=[*checked.tried, f"The stop conditions were not tested: {reason}."])
+    problems: list[str] = []
+    lines: list[str] = []
+    for reading in StopConditions(checked.profile, cluster, lambda: observer).tried():
+        if reading.trips:
+            problems.append(redact(f"stop_when: {reading}, so a run would inject no faults\n    {reading.detail}"))
+        else:
+            lines.append(f"  {reading}")
+    if lines:
+        lines.insert(0, f"Stop conditions that are not triggered, as read from the namespace {NAMESPACE}:")
+    return replace(checked, differences=[*checked.differences, *problems], tried=[*checked.tried, *lines])
 
 
-def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider, observer: Observer | str) -> Checked:
+def _with_stores_and_websites(
+    checked: Checked, cluster: Cluster, platform: ClusterProvider, observer: Observer | str
+) -> Checked:
+    """Test the connections to all stores and websites concurrently, and return `checked` with the results."""
     profile = checked.profile
-    web = profile.web.items() if profile else ()
-    sites = [name for name, site in web if site.actions or (profile and "web" in profile.promises)]
-    if profile is None or not (subjects := [*profile.stores, *sites]):
+    if profile is None:
         return checked
-    if why := "it is asleep" if checked.asleep else observer if isinstance(observer, str) else "":
-        return replace(checked, tried=[f"Not tried, so nothing is known of passwords, ports and pages: {why}."])
+    sites = [name for name, site in profile.web.items() if site.actions or "web" in profile.promises]
+    subjects = [*profile.stores, *sites]
+    if not subjects:
+        return checked
+    reason = observer if isinstance(observer, str) else ""
+    if checked.asleep:
+        reason = "the system is scaled to zero"
+    if reason:
+        return replace(checked, tried=[f"Passwords, ports and pages were not tested: {reason}."])
     assert isinstance(observer, Observer)
     suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(no_faults))
-    asked = _Asked(checked.around, dict(checked.findings))
+    facts = _StoreFacts(checked.around, dict(checked.findings))
     reachable = [name for name in subjects if name not in checked.unreachable]
-    with ThreadPoolExecutor(_AT_ONCE) as pool:
-        answers = pool.map(partial(_try, suite, Deadline(_BEGIN_S), asked), reachable)
-        results = dict(zip(reachable, answers, strict=True))
-    done = {name: result for name, result in results.items() if result is not None}
-    wrong = []
-    for name, (complaints, _) in done.items():
+    with ThreadPoolExecutor(_MAX_THREADS) as pool:
+        outcomes = pool.map(partial(_test_entry, suite, Deadline(_BEGIN_S), facts), reachable)
+        results = dict(zip(reachable, outcomes, strict=True))
+    finished = {name: result for name, result in results.items() if result is not None}
+    problems = []
+    for name, (complaints, _) in finished.items():
         for text in map(complaint_text, complaints):
             if text not in checked.differences:
-                wrong.append(f"{name}: {text}")
-    lines = [f"Signed in and asked, from the namespace {NAMESPACE}:"]
-    lines += [f"  {name}: {told}" for name, (texts, told) in done.items() if not texts]
-    lines += [f"  {len(results) - len(done)} more were not tried, for want of time"] if results != done else []
-    lines += [f"  {name}: not tried until its `writes_to` is corrected" for name in checked.unreachable]
-    answered = {name for name, (texts, _) in done.items() if not texts}
-    warnings = [] if answered == set(subjects) else checked.warnings
-    differences, lines = [*checked.differences, *wrong], lines if lines[1:] else []
-    checked = replace(checked, primaries=asked.primaries, findings=asked.findings)
+                problems.append(f"{name}: {text}")
+    lines = [f"  {name}: {summary}" for name, (texts, summary) in finished.items() if not texts]
+    if results != finished:
+        lines.append(f"  {len(results) - len(finished)} more were not tested, because the check ran out of time")
+    lines += [f"  {name}: not tested until you correct its `writes_to`" for name in checked.unreachable]
+    if lines:
+        lines.insert(0, f"Connection tests, from the namespace {NAMESPACE}:")
+    passed = {name for name, (texts, _) in finished.items() if not texts}
+    warnings = [] if passed == set(subjects) else checked.warnings
+    differences = [*checked.differences, *problems]
+    checked = replace(checked, primaries=facts.primaries, findings=facts.findings)
     return replace(checked, differences=differences, tried=lines, warnings=warnings)
 
 
 def no_faults() -> FaultSession:
-    """For a Suite that only asks."""
-    raise Unknown("a check of the profile breaks nothing")
+    """Raise Unknown. This replaces the fault session in commands that must not inject faults."""
+    raise Unknown("this command cannot inject faults")
 
 
-def _try(suite: Suite, deadline: Deadline, asked: _Asked, subject: str) -> tuple[Sequence[str], str] | None:
-    """What is wrong, and else what was found; None when its turn came too late."""
+def _test_entry(suite: Suite, deadline: Deadline, facts: _StoreFacts, name: str) -> tuple[Sequence[str], str] | None:
+    """Connect to the store or website `name`, and return its problems and a summary, or None after the deadline.
+
+    The summary is empty if there are problems. A store's primary and findings are recorded in `facts`.
+    """
     if deadline.over:
         return None
-    world = World(suite, "check", subject)
+    world = World(suite, "check", name)
     system = world.installation = GenericSystem(world)
     try:
-        if subject in suite.profile.web:
+        if name in suite.profile.web:
             return _try_site(system)
-        store = any_store_of(system, suite.profile.stores[subject].noun)
-        if wrong := store.try_out():
-            return wrong, ""
+        store = any_store_of(system, suite.profile.stores[name].noun)
+        if problems := store.try_out():
+            return problems, ""
         if isinstance(store, LedStore):
-            asked.primaries[subject] = store.leading()
-        if asked.around:
-            store.around = asked.around
-        incomplete = (one for one in asked.findings.get(subject, ()) if one.rule in _OF_PODS)
-        asked.findings[subject] = [*incomplete, *store.findings(Deadline(LOOK_S))]
+            facts.primaries[name] = store.leading()
+        if facts.namespace:
+            store.around = facts.namespace
+        pod_findings = (finding for finding in facts.findings.get(name, ()) if finding.rule in _POD_HEALTH_RULES)
+        facts.findings[name] = [*pod_findings, *store.findings(Deadline(LOOK_S))]
     except TROUBLE as error:
-        return [_without_title(error)], ""
-    return [], f"{asked.primaries[subject]} leads" if subject in asked.primaries else "every member answers"
+        return [_format_error(error)], ""
+    return [], f"{facts.primaries[name]} is the primary" if name in facts.primaries else "every member responds"
 
 
-def _without_title(error: Exception) -> str:
-    """Return an error as an item of the list. The headline of a store's rejected login would only repeat its name."""
+def _format_error(error: Exception) -> str:
+    """Format an error as a list item. For a rejected store login, omit the headline, which only repeats the name."""
     if isinstance(error, AccessDenied) and error.store:
         return _as_list_item("\n".join(str(entry) for entry in error.explanation.entries()))
     return _as_list_item(str(error))
 
 
 def _as_list_item(text: str) -> str:
+    """Indent every line but the first, so that the text can be printed as one item of a list."""
     return "\n    ".join(text.splitlines())
 
 
 def _try_site(system: GenericSystem) -> tuple[Sequence[str], str]:
-    """Its page, the secrets and files of its actions, and the sign-in of its journey if that creates nothing."""
+    """Test a website, and return its problems and, if there are none, a summary.
+
+    This opens its page, reads the secrets and files that its actions use, and signs in if that creates no data.
+    """
     site = system.profile.site
-    wrong = list(_pages(system)) if "web" in system.profile.promises else []
-    places = placeholders([one.model_dump() for one in site.actions.values()])
+    problems = list(_page_problems(system)) if "web" in system.profile.promises else []
+    names = placeholders([action.model_dump() for action in site.actions.values()])
     try:
-        secrets = script.secrets_of([f"{{{one}}}" for one in places if "{" not in one], system.secret)
+        secrets = script.secrets_of([f"{{{name}}}" for name in names if "{" not in name], system.secret)
         for path in uploads_of(site.actions):
             uploaded(path)
     except TROUBLE as error:
-        return [*wrong, _without_title(error)], ""
-    if wrong:
-        return wrong, ""
-    told = [f"{site.url}{site.page} answers"] if "web" in system.profile.promises else []
-    told += outside.try_out(system) if told or site.from_outside else []
+        return [*problems, _format_error(error)], ""
+    if problems:
+        return problems, ""
+    summary = [f"{site.url}{site.page} responds"] if "web" in system.profile.promises else []
+    if summary or site.from_outside:
+        summary += outside.try_out(system)
     if secrets:
-        told.append(f"{', '.join(secrets)} can be read")
+        summary.append(f"{', '.join(secrets)} can be read")
     customer = Customer(system, site.actions)
-    made = customer.script()
+    journey_script = customer.script()
     for sentence in site.journey.first if site.journey else ():
-        made.add(script.said_in(site.actions, sentence), [("customer", customer.name)])
-    if steps := list(
-        takewhile(lambda step: not step["writes"] and (step["signs_in"] or step["method"] == "GET"), made.steps)
-    ):
+        journey_script.add(script.said_in(site.actions, sentence), [("customer", customer.name)])
+    steps = list(takewhile(_is_read_only, journey_script.steps))
+    if steps:
         refuse_if_blocked(system, [open_page(system.website, site)])
-        if (done := customer.perform(steps)).step >= 0:
-            return [_as_list_item(str(explain_wrong_answer("its journey cannot begin", done, steps)))], ""
-        told.append(f"a customer {' and '.join(step['sentence'] for step in steps)}")
-    return [], "; ".join([*told, *_untried(site, steps)])
+        if (result := customer.perform(steps)).step >= 0:
+            return [_as_list_item(str(explain_wrong_answer("its journey cannot begin", result, steps)))], ""
+        summary.append(f"a customer {' and '.join(step['sentence'] for step in steps)}")
+    return [], "; ".join([*summary, *_describe_untested_actions(site, steps)])
 
 
-def _untried(site: Web, steps: Sequence[script.Step]) -> Iterator[str]:
-    """An action with `steps` counts as tried only if all of them were."""
-    done = {script.said_in(site.actions, step["sentence"]).name for step in steps}
-    tried = [site.actions[name] for name in done]
-    requests = {name: [one for one in sentences.within(site.actions, name) if not one.steps] for name in site.actions}
-    left = [name for name, some in requests.items() if not {*map(id, some)} <= {*map(id, tried)}]
-    named = [*(f'"{name}"' for name in left), *["its `write`"] * bool(site.write)]
-    if named:
-        more = f" and {len(named) - _NAMED} more" if named[_NAMED:] else ""
-        yield f"not tried: {', '.join(named[:_NAMED])}{more}"
+def _is_read_only(step: script.Step) -> bool:
+    """Return whether a journey's request is a sign-in or a GET that writes no data."""
+    return bool(not step["writes"] and (step["signs_in"] or step["method"] == "GET"))
 
 
-def _pages(system: GenericSystem) -> Iterator[str]:
+def _describe_untested_actions(site: Web, steps: Sequence[script.Step]) -> Iterator[str]:
+    """Yield a note that lists the website's actions that the performed `steps` did not cover, if there are any.
+
+    An action that consists of other actions counts as tested only if all of them were.
+    """
+    tested_names = {script.said_in(site.actions, step["sentence"]).name for step in steps}
+    tested_ids = {id(site.actions[name]) for name in tested_names}
+    untested: list[str] = []
+    for name in site.actions:
+        request_ids = {id(action) for action in sentences.within(site.actions, name) if not action.steps}
+        if not request_ids <= tested_ids:
+            untested.append(f'"{name}"')
+    if site.write:
+        untested.append("its `write`")
+    if untested:
+        more = f" and {len(untested) - _MAX_LISTED_ACTIONS} more" if len(untested) > _MAX_LISTED_ACTIONS else ""
+        yield f"not tested: {', '.join(untested[:_MAX_LISTED_ACTIONS])}{more}"
+
+
+def _page_problems(system: GenericSystem) -> Iterator[str]:
+    """Open the website's page through each endpoint, and yield a message for each unexpected response."""
     site = system.profile.site
-    pages = {name: open_page(way, site) for name, way in system.ways.items()}
+    pages = {name: open_page(endpoint, site) for name, endpoint in system.ways.items()}
     refuse_if_blocked(system, pages.values())
     for name, page in pages.items():
-        if wrong := wrong_with(page, site):
-            remedy = "; name a `page` that anybody may see, or this one's `status`" if page.status in _NO_PAGE else ""
-            yield f"through {name}: {wrong}{remedy}"
+        if problem := wrong_with(page, site):
+            remedy = (
+                "; set `page` to a public page, or `status` to this code" if page.status in _NOT_PUBLIC_STATUSES else ""
+            )
+            yield f"through {name}: {problem}{remedy}"

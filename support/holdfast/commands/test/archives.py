@@ -1,4 +1,4 @@
-"""What is sent to the suite's pod, so that no registry has to offer an image of it."""
+"""Builds the archives that `holdfast test --in-cluster` sends to its pod, so that no holdfast image is needed."""
 
 from __future__ import annotations
 
@@ -28,26 +28,34 @@ from holdfast.programs.commands import CommandFailed, run
 
 PACKAGES = "packages"  # their folder in the archive
 SHIPPED = f"{PACKAGES}/holdfast/shipped"
-# What a pod gets of the workspace, beside the features that are named: a repository may be large, and hold secrets.
+# The pod gets only these parts of the workspace and the selected features: a repository may be large, and hold secrets.
 _FOLDERS = ("features", "steps", "support")
 _SETTINGS = ("environment.py", *BEHAVE_CONFIG_FILES)
 
 
-def suite(project: str, named: Iterable[Path]) -> dict[str, Path | str]:
-    """For `packed`: holdfast as a wheel installs it, and below `project` the workspace with these feature files."""
-    home, own = workspace_dir(), list(filter(is_own, named))
-    if outside := [file for file in own if not file.is_relative_to(home)]:
-        raise Refusal(f"{outside[0]} is outside the workspace {home}.", "Move it there.", ExitCode.USAGE)
+def suite(project: str, feature_files: Iterable[Path]) -> dict[str, Path | str]:
+    """Return the files of holdfast and of the workspace that the runner pod needs, by their paths in the archive.
+
+    holdfast is laid out as a wheel installs it. The workspace, with `feature_files`, goes into the folder `project`.
+    """
+    workspace, user_features = workspace_dir(), list(filter(is_own, feature_files))
+    if outside := [file for file in user_features if not file.is_relative_to(workspace)]:
+        raise Refusal(f"{outside[0]} is outside the workspace {workspace}.", "Move it there.", ExitCode.USAGE)
     folders = (package_dir(), package_dir().with_name(lab.PACKAGE), examples_dir())
     contents: dict[str, Path | str] = {f"{PACKAGES}/{folder.name}": folder for folder in folders}
-    ours = distribution("holdfast")  # the run looks up its version and its extras
-    metadata = ours.read_text("METADATA") or ours.read_text("PKG-INFO") or ""
-    contents[f"{PACKAGES}/holdfast-{ours.version}.dist-info/METADATA"] = metadata
+    package = distribution("holdfast")  # the run looks up its version and its extras
+    metadata = package.read_text("METADATA") or package.read_text("PKG-INFO") or ""
+    contents[f"{PACKAGES}/holdfast-{package.version}.dist-info/METADATA"] = metadata
     if clone_dir():
         contents |= {f"{SHIPPED}/{name}": shipped_dir() / name for name in ("features", "steps")}
-    names = [*_SETTINGS, *(["support/__init__.py"] if home == shipped_dir() else _FOLDERS)]
-    contents |= {f"{project}/{name}": home / name for name in (*names, *(file.relative_to(home) for file in own))}
-    contents |= {f"{project}/{path.relative_to(home)}": path for path in _steps_and_hooks(own, home)}
+    names = [*_SETTINGS, *(["support/__init__.py"] if workspace == shipped_dir() else _FOLDERS)]
+    contents |= {
+        f"{project}/{name}": workspace / name
+        for name in (*names, *(file.relative_to(workspace) for file in user_features))
+    }
+    contents |= {
+        f"{project}/{path.relative_to(workspace)}": path for path in _steps_and_hooks(user_features, workspace)
+    }
     return contents | {f"{project}/.keep": ""}  # the folder must exist
 
 
@@ -56,63 +64,70 @@ def _steps_and_hooks(features: Iterable[Path], workspace: Path) -> list[Path]:
     folders: set[Path] = set()
     for feature in features:
         folders.update(folder for folder in feature.parents if folder.is_relative_to(workspace))
-    found: list[Path] = []
+    paths: list[Path] = []
     for folder in sorted(folders - {shipped_dir()}):
         for pattern in ("steps", "*_steps", "environment.py", "*_environment.py"):
-            found.extend(folder.glob(pattern))
-    return found
+            paths.extend(folder.glob(pattern))
+    return paths
 
 
 def packed(contents: Mapping[str, Path | str]) -> bytes:
-    """An archive of files, folders and texts under these names; without hidden files, which may hold secrets."""
-    whole = io.BytesIO()
-    with tarfile.open(fileobj=whole, mode="w:gz", compresslevel=1, dereference=True) as archive:  # the quickest
+    """Return a tar.gz of the given files, folders and texts. Hidden files in folders may hold secrets, and
+    are omitted.
+    """
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w:gz", compresslevel=1, dereference=True) as archive:  # the quickest
         for name, content in contents.items():
             if isinstance(content, Path):
-                _add(archive, name, content)
+                _add_tree(archive, name, content)
             else:
                 entry = tarfile.TarInfo(name)
                 entry.size = len(content.encode())
                 archive.addfile(entry, io.BytesIO(content.encode()))
-    return whole.getvalue()
+    return buffer.getvalue()
 
 
-def _add(archive: tarfile.TarFile, name: str, path: Path) -> None:
+def _add_tree(archive: tarfile.TarFile, name: str, path: Path) -> None:
+    """Add a file or a folder to the archive as `name`, without hidden files and bytecode caches."""
     if path.is_file():
         archive.add(path, name)
-    for one in path.iterdir() if path.is_dir() else ():
-        if not one.name.startswith(".") and one.name != "__pycache__":
-            _add(archive, f"{name}/{one.name}", one)
+    for child in path.iterdir() if path.is_dir() else ():
+        if not child.name.startswith(".") and child.name != "__pycache__":
+            _add_tree(archive, f"{name}/{child.name}", child)
 
 
-def packages(python: str, platform: str, of_plugins: Sequence[str] = ()) -> bytes:
-    """Our dependencies for a Python version and platform, as uv names both. Raises Refusal BUILD_FAILED.
+def packages(python: str, platform: str, plugin_requirements: Sequence[str] = ()) -> bytes:
+    """Return a tar.gz of holdfast's dependencies for a Python version and platform, both in uv's notation.
 
-    Their versions are those of the checkout's lock file, or else those that are installed here.
-    `of_plugins`: further requirements, which are fetched without their dependencies.
+    Versions come from the checkout's lock file, or else from the installed packages. `plugin_requirements` are added
+    without their dependencies. Raises Refusal if a download fails.
     """
-    uv, installed = toolchain.uv_command(), sorted({f"{one.name}=={one.version}" for one in distributions()})
+    uv, installed = (
+        toolchain.uv_command(),
+        sorted({f"{package.name}=={package.version}" for package in distributions()}),
+    )
 
-    def fetch(unfinished: Path) -> None:
+    def fetch(archive_file: Path) -> None:
+        """Install the packages into a temporary folder, and pack that into `archive_file`."""
         with tempfile.TemporaryDirectory() as folder:
-            where = [f"--target={folder}", f"--python-version={python}", f"--python-platform={platform}"]
-            install = [*uv, "pip", "install", "--no-compile-bytecode", *where]
+            target_options = [f"--target={folder}", f"--python-version={python}", f"--python-platform={platform}"]
+            install = [*uv, "pip", "install", "--no-compile-bytecode", *target_options]
             if is_checkout():
                 locked = run([*uv, "export", "--frozen", "--no-default-groups", "--no-emit-project"], cwd=shipped_dir())
                 run([*install, "-r", "-"], stdin=locked.stdout.encode())
             else:
                 run([*install, "-c", "-", *toolchain.requirements()], stdin="\n".join(installed).encode())
-            if of_plugins:
-                run([*install, "--no-deps", *of_plugins])
-            unfinished.write_bytes(packed({PACKAGES: Path(folder)}))
+            if plugin_requirements:
+                run([*install, "--no-deps", *plugin_requirements])
+            archive_file.write_bytes(packed({PACKAGES: Path(folder)}))
 
     versions = shipped_dir() / "uv.lock" if is_checkout() else " ".join(installed)
-    target = cache_dir() / PACKAGES / f"{digest([versions, python, platform, *of_plugins])}.tar.gz"
+    target = cache_dir() / PACKAGES / f"{digest([versions, python, platform, *plugin_requirements])}.tar.gz"
     try:
         build_once(target, fetch)
     except CommandFailed as failed:
-        sentence = f"The suite's packages for Python {python} on {platform} could not be fetched: {failed}."
-        remedy = "Look whether the package index answers, or name another image in the profile (observer.image)."
-        raise Refusal(sentence, remedy, ExitCode.BUILD_FAILED) from failed
+        message = f"holdfast's dependencies for Python {python} on {platform} could not be fetched: {failed}."
+        remedy = "Check that the package index is reachable, or set another `observer.image` in the profile."
+        raise Refusal(message, remedy, ExitCode.BUILD_FAILED) from failed
     keep_newest(target, "*.tar.gz")
     return target.read_bytes()

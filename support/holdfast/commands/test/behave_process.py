@@ -1,4 +1,4 @@
-"""The process in which `holdfast test` runs behave: if possible a fork, which has the library and the features.
+"""Starts the behave process of `holdfast test`. If possible it is a fork, which reuses loaded modules and features.
 
 The fork is made before the command has a thread, a connection or a lock. It imports the rest of the library while the
 cluster is prepared, and does nothing else until it gets its arguments.
@@ -22,8 +22,8 @@ from holdfast.base.interrupts import Child
 from holdfast.base.loading import loading
 from holdfast.base.paths import workspace_dir
 
-_OF_BOTH = "holdfast.kube.connecting"
-_OF_BEHAVE = ("holdfast.runner.parallel", "holdfast.runner.hooks", "holdfast.runner.misfits")
+_SHARED_MODULE = "holdfast.kube.connecting"
+_CHILD_MODULES = ("holdfast.runner.parallel", "holdfast.runner.hooks", "holdfast.runner.misfits")
 _waiting: list[_Fork] = []
 
 
@@ -31,17 +31,19 @@ class _Fork:
     """A child that waits for behave's arguments."""
 
     def __init__(self) -> None:
-        theirs, self._orders = multiprocessing.Pipe(duplex=False)
-        self._process = multiprocessing.get_context("fork").Process(target=self._live, args=(theirs,))
+        child_end, self._sender = multiprocessing.Pipe(duplex=False)
+        self._process = multiprocessing.get_context("fork").Process(target=self._run_child, args=(child_end,))
         self._process.start()
-        theirs.close()
+        child_end.close()
 
-    def begin(self, words: Sequence[str], variables: Mapping[str, str]) -> None:
-        with suppress(BrokenPipeError), self._orders:  # it has died, as its exit code will tell
-            self._orders.send((words, variables))
+    def begin(self, arguments: Sequence[str], variables: Mapping[str, str]) -> None:
+        """Send the child its arguments and environment, which makes it run behave."""
+        with suppress(BrokenPipeError), self._sender:  # it has died, as its exit code will tell
+            self._sender.send((arguments, variables))
 
     def dismiss(self) -> None:
-        self._orders.close()
+        """Kill a child that was never needed."""
+        self._sender.close()
         self._process.kill()
         self._process.join()
 
@@ -52,37 +54,42 @@ class _Fork:
         self._process.join()
         return int(self._process.exitcode or 0)
 
-    def _live(self, orders: Connection) -> None:
-        """Becomes what `python -m behave` is in the workspace, with a process group of its own."""
+    def _run_child(self, receiver: Connection) -> None:
+        """Wait for the arguments, then run the equivalent of `python -m behave` in the workspace, in a new process
+        group.
+        """
         os.setpgid(0, 0)
-        self._orders.close()
-        os.chdir(home := workspace_dir())
+        self._sender.close()
+        os.chdir(workspace := workspace_dir())
         with loading():
-            for module in _OF_BEHAVE:
+            for module in _CHILD_MODULES:
                 import_module(module)
         try:
-            with orders:
-                words, variables = orders.recv()
+            with receiver:
+                arguments, variables = receiver.recv()
         except EOFError:  # the command was killed
             return
         os.environ.clear()
         os.environ.update(variables)
         if not sys.flags.safe_path:
-            sys.path[0] = str(home)
-        sys.argv[1:] = words
+            sys.path[0] = str(workspace)
+        sys.argv[1:] = arguments
         invalidate_caches()  # the preparation may have installed packages
         try:
             runpy.run_module("behave", run_name="__main__", alter_sys=True)
         finally:
-            atexit._run_exitfuncs()  # multiprocessing would end without those of steps and hooks
+            atexit._run_exitfuncs()  # multiprocessing would skip the exit handlers of steps and hooks
 
 
 @contextmanager
 def forked_ahead() -> Iterator[None]:
-    """Keeps a fork for one `start` in the block, unless this process has threads or its output is captured."""
+    """Fork a child now, so that a call of `start` inside the block launches behave faster.
+
+    Nothing is forked if this process has threads or its output is captured.
+    """
     if threading.active_count() == 1 and (sys.stdout, sys.stderr) == (sys.__stdout__, sys.__stderr__):
         with loading():
-            import_module(_OF_BOTH)
+            import_module(_SHARED_MODULE)
         _waiting.append(_Fork())
     try:
         yield
@@ -91,10 +98,10 @@ def forked_ahead() -> Iterator[None]:
             _waiting.pop().dismiss()
 
 
-def start(words: Sequence[str], variables: Mapping[str, str]) -> Child:
+def start(arguments: Sequence[str], variables: Mapping[str, str]) -> Child:
     """Starts behave in the workspace with exactly this environment, in a process group of its own."""
     if not _waiting:
-        command = [sys.executable, "-m", "behave", *words]
+        command = [sys.executable, "-m", "behave", *arguments]
         return subprocess.Popen(command, cwd=workspace_dir(), env=variables, process_group=0)
-    _waiting[0].begin(words, variables)
+    _waiting[0].begin(arguments, variables)
     return _waiting.pop()

@@ -1,4 +1,4 @@
-"""behave in a pod: its words and results come back while it runs, and another pod goes on where a lost one stopped."""
+"""Runs behave in a pod and streams its output and results back. If the pod is lost, a new one continues the run."""
 
 from __future__ import annotations
 
@@ -51,21 +51,21 @@ from holdfast.runner.rbac import uses_of
 from holdfast.runner.reading import allure_plan, selection
 from holdfast.runner.rerun import DONE, RED_STEP
 
-_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+_SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount"
 _TEST_PLAN = "testplan.json"  # its name in the pod
-_EVERY_S = 2.0  # seconds between two questions: each starts a Python in the pod
-_SILENT_S = 90.0  # seconds without an answer after which a pod is given up; it gives up itself after 120
-_REPAIRED_S = 300.0  # seconds for the janitor to notice a dead run (30) and for a system to start (180), and some more
+_EVERY_S = 2.0  # each poll starts a Python process in the pod
+_POD_TIMEOUT_S = 90.0  # without a response; the pod itself gives up after 120 s
+_RECOVERY_TIMEOUT_S = 300.0  # 30 s for the janitor to notice a dead run, 180 s for the system to start, and a margin
 
 
-def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choice.Choice, steps: Steps) -> int:
-    """Runs behave as a Job under the account `suite`; its exit code, INTERRUPTED after a signal.
+def behave(arguments: Sequence[str], environment: Mapping[str, str], target: choice.Choice, steps: Steps) -> int:
+    """Run behave as a Job with the ServiceAccount `suite`, and return its exit code, or INTERRUPTED after a signal.
 
-    The results go into the run's folder, which `environment` names. Raises Refusal when it cannot begin.
+    The results go into the run's folder, which `environment` names. Raises Refusal if the run cannot start.
     """
-    cluster, profiles = where.connect(), choice.settle_profiles(where)
+    cluster, profiles = target.connect(), choice.settle_profiles(target)
     refuse_without_rights(cluster)
-    source = source_of_pods(profiles.values(), where.platform, cluster)
+    source = source_of_pods(profiles.values(), target.platform, cluster)
     job = Job(cluster, f"suite-{environment['HOLDFAST_RUN']}")
     variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP", "BEHAVE_STAGE") if name in os.environ}
     if allure_plan.plan_file():
@@ -79,15 +79,15 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
         **environment,
     }
     run = _Run(job, profiles, arguments, variables, Path(environment[RUN_DIR_VARIABLE]) / "results", steps)
-    # The pod tells of itself only while behave runs there, and an uninstall must wait for its results, too.
-    presence.begin(cluster, environment["HOLDFAST_RUN"], {one.cluster.namespace for one in profiles.values()})
+    # The pod registers the run only while behave runs, but an uninstall must also wait until the results are fetched.
+    presence.begin(cluster, environment["HOLDFAST_RUN"], {profile.cluster.namespace for profile in profiles.values()})
     try:
         with interrupts.handled_by(interrupts.raised), job.running(source):
             return run.to_its_end()
     except KeyboardInterrupt:
         return ExitCode.INTERRUPTED
     except (ApiError, Refusal) as error:  # what has come back until then is still reported
-        steps.say(f"The run in the cluster cannot go on: {error}")
+        steps.say(f"The run in the cluster cannot continue: {error}")
         return getattr(error, "exit_code", ExitCode.PLATFORM_FAILED)
     finally:
         presence.end()
@@ -95,10 +95,13 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
             write_environment(run.results, {"Pods of the suite that were lost": ", ".join(run.lost)})
 
 
-def _may_make_load(words: Sequence[str]) -> bool:
-    """Load is a fault: a run that breaks nothing makes none, and needs no Go modules for its generator."""
-    features = (feature for _, feature in selection.named_features(words))
-    return "faults" in uses_of(chosen_tags(features, selection.settings_of(words)))
+def _may_generate_load(arguments: Sequence[str]) -> bool:
+    """Return whether the scenarios that behave's arguments select may need the load generator.
+
+    Load counts as a fault, so a run without faults does not need the Go modules to build it.
+    """
+    features = (feature for _, feature in selection.named_features(arguments))
+    return "faults" in uses_of(chosen_tags(features, selection.settings_of(arguments)))
 
 
 def _arguments_in_pod(arguments: Sequence[str]) -> list[str]:
@@ -111,20 +114,22 @@ def _arguments_in_pod(arguments: Sequence[str]) -> list[str]:
         elif option in ("-o", "--outfile") and value.startswith("/"):
             translated.append(f"--outfile={HOME}/output-{index}")
         else:
-            translated.append(_in_pod(argument))
+            translated.append(_translate_path(argument))
     return translated
 
 
-def _in_pod(word: str) -> str:
-    """An argument of behave, with an absolute path as the pod has it."""
-    for here, there in ((shipped_dir(), archives.SHIPPED), (workspace_dir(), PROJECT)):
-        if Path(word).is_relative_to(here):
-            return str(HOME / Path(there) / Path(word).relative_to(here))
-    return word
+def _translate_path(argument: str) -> str:
+    """Translate an absolute local path into its path in the pod. Return any other argument unchanged."""
+    for local_dir, pod_dir in ((shipped_dir(), archives.SHIPPED), (workspace_dir(), PROJECT)):
+        if Path(argument).is_relative_to(local_dir):
+            return str(HOME / Path(pod_dir) / Path(argument).relative_to(local_dir))
+    return argument
 
 
 @dataclass(slots=True)
 class _Run:
+    """One in-cluster run, which may span several runner pods."""
+
     job: Job
     profiles: Mapping[str, Profile]
     words: Sequence[str]
@@ -133,41 +138,48 @@ class _Run:
     steps: Steps
     lost: list[str] = field(default_factory=list)  # pods
     done: set[str] = field(default_factory=set)  # scenarios whose results have come back
-    red: dict[str, str] = field(default_factory=dict)  # notes of red steps, by the names of their files
+    red: dict[str, str] = field(default_factory=dict)  # notes about failed steps, by file name
     signals: int = 0
 
     def to_its_end(self) -> int:
+        """Run behave in the Job's pod, replace the pod whenever it is lost, and return the exit code."""
         self.results.mkdir(parents=True, exist_ok=True)
         (note := StopNote(self.results)).remove()
-        within = Limits().scaled(settings_from().patience).observer_ready
+        timeout = Limits().scaled(settings_from().patience).observer_ready
         while True:
-            pod = self.job.await_pod(self.lost, within)
+            pod = self.job.await_pod(self.lost, timeout)
             code = self._follow(pod) if self._begin(pod) else None
             if self.signals:
                 return ExitCode.INTERRUPTED
             if code is not None:  # a pod may be lost when nothing is left to do
                 return ExitCode.OK if code == ExitCode.NOTHING_RUN and self.lost and self.done else code
             if trip := note.read():
-                self.steps.say(f"The suite's pod {pod} is lost. No other one goes on, because {trip.words}.")
+                self.steps.say(f"The runner pod {pod} was lost. The run is not resumed, because {trip.words}.")
                 return ExitCode.STOPPED
             self.lost.append(pod)
-            self.steps.say(f"The suite's pod {pod} is lost. Another one runs the scenarios that have no result yet.")
-            self.job.cluster.delete("pods", pod, NAMESPACE)  # that of a silent node would stay for minutes
+            self.steps.say(f"The runner pod {pod} was lost. A new pod will run the remaining scenarios.")
+            self.job.cluster.delete("pods", pod, NAMESPACE)  # on an unreachable node it would stay for minutes
             self._await_repair()
-            self.variables["HOLDFAST_RUN"] = new_run()  # so that it removes what the dead one has left
+            self.variables["HOLDFAST_RUN"] = new_run()  # a new id makes the next pod clean up after the dead run
 
     def _begin(self, pod: str) -> bool:
-        """Whether the pod has lived to get all that it needs."""
+        """Upload everything to the pod and start behave there. Return False if the pod died in the meantime."""
         try:
-            with self.steps.step(f"sending the suite to its pod {pod}", usually_s=15):
+            with self.steps.step(f"sending holdfast to the runner pod {pod}", usually_s=15):
                 facts = self.job.ask(pod, "facts")
                 plugins = plugin_packages(self.profiles.values(), PodPython(facts["version"], facts["machine"]))
                 fetched = archives.packages(facts["python"], facts["platform"], plugins.to_fetch)
                 for archive in (fetched, self._own(facts["server"], plugins.files)):
                     self.job.ask(pod, "unpack", archive, size=len(archive))
-                words = ["-m", "behave", "-D", f"{DONE}={','.join(sorted(self.done))}", *_arguments_in_pod(self.words)]
-                words.append(f"--junit-directory={HOME}")
-                self.job.ask(pod, "begin", words=words, variables=self.variables | self._places())
+                arguments = [
+                    "-m",
+                    "behave",
+                    "-D",
+                    f"{DONE}={','.join(sorted(self.done))}",
+                    *_arguments_in_pod(self.words),
+                ]
+                arguments.append(f"--junit-directory={HOME}")
+                self.job.ask(pod, "begin", words=arguments, variables=self.variables | self._pod_environment())
         except ApiError:
             if pod in self.job.living():
                 raise
@@ -175,10 +187,13 @@ class _Run:
         return True
 
     def _own(self, server: str, plugins: Mapping[str, Path | str]) -> bytes:
-        """holdfast, plugins, workspace, profiles, results and the load generator. The pod has its own credentials."""
+        """Return a tar.gz with holdfast, plugins, the workspace, profiles, earlier results and the load generator.
+
+        Its kubeconfig uses the pod's ServiceAccount, so the user's cluster credentials are not sent.
+        """
         cluster = self.job.cluster
         contents = archives.suite(PROJECT, (file for file, _ in selection.named_features(self.words)))
-        contents |= {f"{PROJECT}/{path}": workspace_dir() / path for path in _uploaded(self.profiles.values())}
+        contents |= {f"{PROJECT}/{path}": workspace_dir() / path for path in _referenced_files(self.profiles.values())}
         if plan := allure_plan.plan_file():
             contents[_TEST_PLAN] = plan
         contents |= {f"{archives.PACKAGES}/{path}": content for path, content in plugins.items()}
@@ -186,28 +201,37 @@ class _Run:
             f"profiles{os.path.normpath(name)}": Path(name) for name in self.profiles if Path(name).is_absolute()
         }
         contents |= {f"{RUN}/results/{file.name}": file for file in self.results.glob("*-result.json")}
-        contents |= {f"{RUN}/results/{name}": words for name, words in self.red.items()}
-        if any(profile.web for profile in self.profiles.values()) and _may_make_load(self.words):
+        contents |= {f"{RUN}/results/{name}": note for name, note in self.red.items()}
+        if any(profile.web for profile in self.profiles.values()) and _may_generate_load(self.words):
             optional.attempt(optional.VEGETA, partial(load_generator.built_for, cluster, self.steps), self.steps)
             if optional.unavailable(optional.VEGETA):
                 self.variables[optional.VARIABLE] = os.environ[optional.VARIABLE]
             else:
                 program, _ = load_generator.built_for(cluster, self.steps)
                 contents[f"cache/{program.relative_to(cache_dir())}"] = program
-        # Under the name that the context has outside: a profile may allow no other.
+        # The context keeps its name, because a profile may require that name.
         kubeconfig = {
-            "clusters": [{"name": "own", "cluster": {"server": server, "certificate-authority": f"{_ACCOUNT}/ca.crt"}}],
-            "users": [{"name": "own", "user": {"tokenFile": f"{_ACCOUNT}/token"}}],
+            "clusters": [
+                {
+                    "name": "own",
+                    "cluster": {"server": server, "certificate-authority": f"{_SERVICE_ACCOUNT_DIR}/ca.crt"},
+                }
+            ],
+            "users": [{"name": "own", "user": {"tokenFile": f"{_SERVICE_ACCOUNT_DIR}/token"}}],
             "contexts": [{"name": cluster.context, "context": {"cluster": "own", "user": "own"}}],
         }
         return archives.packed({**contents, "kubeconfig": json.dumps(kubeconfig)})
 
-    def _places(self) -> dict[str, str]:
+    def _pod_environment(self) -> dict[str, str]:
+        """Return behave's environment variables in the pod: its paths, its cluster and what the profiles refer to."""
         profiles = (
             f"{HOME}/profiles{os.path.normpath(name)}" if Path(name).is_absolute() else name for name in self.profiles
         )
+        profile_variables: dict[str, str] = {}
+        for profile in self.profiles.values():
+            profile_variables.update(profile.variables)
         return {
-            **{name: value for one in self.profiles.values() for name, value in one.variables.items()},
+            **profile_variables,
             **{name: os.environ[name] for name in secret_variables(self.profiles.values()) if name in os.environ},
             "HOME": HOME,
             "TMPDIR": HOME,
@@ -219,70 +243,97 @@ class _Run:
             "HOLDFAST_PLATFORM": EXISTING,
             "HOLDFAST_PROFILE": ",".join(profiles),
             commands.STARTED_WITH: json.dumps(commands.choice()),
-            choice.WHY: "the suite runs in it",
+            choice.WHY: "holdfast runs inside it",
         }
 
     def _follow(self, pod: str) -> int | None:
-        """Brings back what it writes, and passes signals on. The exit code; None when the pod is lost."""
-        read, passed_on, known, patience = 0, 0, dict[str, int](), Deadline(_SILENT_S)
+        """Stream the pod's output and results, and forward signals. Return the exit code, or None if the
+        pod is lost.
+        """
+        bytes_read = forwarded_signals = 0
+        file_versions: dict[str, int] = {}
+        deadline = Deadline(_POD_TIMEOUT_S)
         decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
         with interrupts.handled_by(self._note_signal):
-            while not patience.over:
+            while not deadline.over:
                 SYSTEM_CLOCK.sleep(_EVERY_S)
-                with contextlib.suppress(ApiError):  # the run goes on while the line to it is down
-                    if passed_on < self.signals:
+                with contextlib.suppress(ApiError):  # the run continues while the connection is down
+                    if forwarded_signals < self.signals:
                         self.job.ask(pod, "stop")
-                        passed_on += 1
-                    if pod not in self.job.living() or not (news := self.job.ask(pod, "news", read=read, known=known)):
+                        forwarded_signals += 1
+                    if pod not in self.job.living() or not (
+                        update := self.job.ask(pod, "news", read=bytes_read, known=file_versions)
+                    ):
                         return None
-                    if output := base64.b64decode(news["output"]):
-                        read += len(output)
+                    if output := base64.b64decode(update["output"]):
+                        bytes_read += len(output)
                         if not write(sys.stdout, decoder.decode(output)):  # nobody reads: stop the run
-                            self.signals = self.signals or 1  # Ctrl-C ends a `tee`, too, and two give up the clean-up
-                    for name, (changed, content) in news["files"].items():
-                        self._keep(self.results / Path(name).name, base64.b64decode(content))
-                        known[name] = changed
-                    if news["code"] is not None:
-                        return int(news["code"])
-                    patience = Deadline(_SILENT_S)
+                            # Ctrl-C also ends a `tee`. Do not count it twice: a second signal aborts the clean-up.
+                            self.signals = self.signals or 1
+                    for name, (changed, content) in update["files"].items():
+                        self._save_file(self.results / Path(name).name, base64.b64decode(content))
+                        file_versions[name] = changed
+                    if update["code"] is not None:
+                        return int(update["code"])
+                    deadline = Deadline(_POD_TIMEOUT_S)
         return None
 
     def _note_signal(self, *_: object) -> None:
+        """Count a signal so that it is forwarded to the pod. The third one raises KeyboardInterrupt."""
         self.signals += 1
-        if self.signals > 2:  # the pod does not hear the first two; it ends with its Job
+        if self.signals > 2:  # the pod has not reacted to the first two; it is deleted with its Job
             raise KeyboardInterrupt
 
-    def _keep(self, file: Path, content: bytes) -> None:
+    def _save_file(self, file: Path, content: bytes) -> None:
+        """Save a result file from the pod atomically. Notes about failed steps stay in memory, for a
+        replacement pod.
+        """
         if file.suffix == RED_STEP:
             self.red[file.name] = content.decode(errors="replace")
             return
         if file.name.endswith("-result.json") and not file.exists():
             self.done.add(json.loads(content).get("historyId", ""))
-        unfinished = file.with_name(".unfinished")  # a result is there whole or not at all
+        unfinished = file.with_name(".unfinished")
         unfinished.write_bytes(content)
         unfinished.replace(file)
 
     def _await_repair(self) -> None:
-        """What the lost pod had broken must not count against the system. What stays broken, the scenarios tell."""
+        """Wait until the lost pod's faults are reverted and all pods are ready, so that they do not fail later tests.
+
+        A timeout is ignored, because the scenarios report whatever is still broken.
+        """
         cluster = self.job.cluster
-        parts = [(one.cluster.namespace, part) for one in self.profiles.values() for part in one.entries.values()]
 
-        def left(_: Deadline) -> int:
-            unready = [pod for home, part in parts for pod in instances(cluster, home, part) if not is_ready(pod)]
-            return len([*RunLease(cluster, "").leases(), *intents.read_all(cluster), *unready])
+        def count_pending(_: Deadline) -> int:
+            """Return the number of unready pods, run Leases and active faults."""
+            unready = 0
+            for profile in self.profiles.values():
+                for entry in profile.entries.values():
+                    unready += sum(not is_ready(pod) for pod in instances(cluster, profile.cluster.namespace, entry))
+            return unready + len([*RunLease(cluster, "").leases(), *intents.read_all(cluster)])
 
-        with self.steps.step("waiting until nothing is broken", usually_s=45), contextlib.suppress(Broken, Unknown):
-            eventually(left, equal_to(0), _REPAIRED_S, "Repaired", lasting=_EVERY_S, retrying=(ApiError,))
+        with self.steps.step("waiting for the system to recover", usually_s=45), contextlib.suppress(Broken, Unknown):
+            eventually(
+                count_pending,
+                equal_to(0),
+                _RECOVERY_TIMEOUT_S,
+                "Repaired",
+                lasting=_EVERY_S,
+                retrying=(ApiError,),
+            )
 
 
-def _uploaded(profiles: Iterable[Profile]) -> list[str]:
-    """The files of the workspace that actions upload, or stores name. Raises Refusal for one outside it."""
+def _referenced_files(profiles: Iterable[Profile]) -> list[str]:
+    """Return the files that actions upload or stores refer to. Raises Refusal if one is outside the workspace."""
     paths = list[str]()
     for profile in profiles:
-        paths += [os.path.normpath(path) for site in profile.web.values() for path in uploads_of(site.actions)]
-        paths += [os.path.normpath(path) for store in profile.stores.values() for path in store.workspace_files()]
-    for path in (one for one in paths if one.startswith(("/", "../"))):
-        remedy = "Move it there, and write its path from that folder."
-        what = "file" if path.endswith((".yaml", ".yml")) else "upload"
-        raise Refusal(f"The {what} {path} is outside the workspace {workspace_dir()}.", remedy, ExitCode.USAGE)
+        for site in profile.web.values():
+            paths += [os.path.normpath(path) for path in uploads_of(site.actions)]
+        for store in profile.stores.values():
+            paths += [os.path.normpath(path) for path in store.workspace_files()]
+    for path in paths:
+        if path.startswith(("/", "../")):
+            remedy = "Move it into the workspace, and use a relative path."
+            noun = "file" if path.endswith((".yaml", ".yml")) else "upload"
+            raise Refusal(f"The {noun} {path} is outside the workspace {workspace_dir()}.", remedy, ExitCode.USAGE)
     return paths

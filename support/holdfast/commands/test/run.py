@@ -1,4 +1,4 @@
-"""`holdfast test`: the platform up, behave over the features, the report built, and where to find it."""
+"""`holdfast test`: prepares the cluster, runs behave, builds the report, and prints where it is."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from holdfast.runner.reading import allure_plan, selection
 from holdfast.runner.run_hooks import RunRequest, hooks_for
 
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
-_KILLED = "The run was killed before its end.\n--failed runs only what was red until then: run it again without."
+_KILLED = "The run was killed before its end.\n--failed reruns only the failures up to then. Run again without it."
 
 
 def test(
@@ -48,47 +48,51 @@ def test(
     failed: bool,
     in_cluster: bool,
 ) -> int:
-    """Bring the platform up if needed, run behave with `arguments` in `jobs` processes, build the report.
+    """Prepare the cluster, run behave with `arguments` in `jobs` processes, build the report, and return the exit code.
 
-    `failed`: only what was red in the last run, whose report is continued. Returns behave's exit code. The web address
-    `notify`, if any, is told the outcome, also of a run that cannot begin. `in_cluster`: behave runs as a Job there.
+    `failed` reruns only the last run's failures, and continues its report. `notify` is a webhook URL that receives the
+    outcome, even if the run cannot start. `in_cluster` runs behave as a Job.
     """
     steps = Steps()
 
-    def tell(words: str) -> None:
-        if words.startswith(BECAUSE) and not workspace.has_console(config):  # behave's own come after the clean-up
-            steps.say(words)
-        _notify(notify, messages.text(words), steps)
+    def announce(message: str) -> None:
+        """Post a message to the webhook. Also print why a run was stopped, unless holdfast's console does."""
+        # behave's own formatters would show the reason only after the clean-up.
+        if message.startswith(BECAUSE) and not workspace.has_console(config):
+            steps.say(message)
+        _notify(notify, messages.text(message), steps)
 
     config = None
     conclusion.without_results(conclusion.UNFINISHED)  # what stays if it is killed
     try:
         with loading():
-            words = selection.checked(arguments)
-            config = selection.settings_of(words)
-            _junit_trouble(conclusion.UNFINISHED, config)
-            selection.refuse_mistakes(words)
+            behave_arguments = selection.checked(arguments)
+            config = selection.settings_of(behave_arguments)
+            _write_junit_error(conclusion.UNFINISHED, config)
+            selection.refuse_mistakes(behave_arguments)
         runner = config.defaults["runner"]
         if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
             steps.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
-        code, run_dir = _test(words, nodes, jobs, seed, steps, tell, failed=failed, in_cluster=in_cluster)
+        code, run_dir = _test(
+            behave_arguments, nodes, jobs, seed, steps, announce, failed=failed, in_cluster=in_cluster
+        )
     except Refusal as refusal:
-        tell(_without_results(f"The tests could not begin: {refusal}", config))
+        announce(_record_no_results(f"The tests could not begin: {refusal}", config))
         raise
     if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
         places.unfinished_mark(run_dir).unlink(missing_ok=True)
-        tell(_without_results(f"Nothing was checked: the tests ended with exit code {code}.", config))
+        announce(_record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config))
         return code
-    trouble = ""
+    report_error = ""
     try:
         with HEARTBEAT.during("judging the results"):
             return _conclude(run_dir, code, config, steps)
     except Refusal as refusal:
-        trouble = f"\n\n{messages.text(f'There is no report. {refusal}')}"
+        report_error = f"\n\n{messages.text(f'There is no report. {refusal}')}"
         raise
     finally:
         if notify:
-            _notify(notify, conclusion.message_of(run_dir) + trouble, steps)
+            _notify(notify, conclusion.message_of(run_dir) + report_error, steps)
 
 
 test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests
@@ -100,63 +104,72 @@ def _test(
     jobs: int | None,
     seed: int | None,
     steps: Steps,
-    tell: Callable[[str], object],
+    announce: Callable[[str], object],
     *,
     failed: bool,
     in_cluster: bool,
 ) -> tuple[int, Path]:
-    """The exit code, and the folder of the run."""
+    """Prepare the cluster and run behave. Return its exit code and the run's folder."""
     from holdfast.checks.quota.during_run import use_measured  # a refused selection must not wait for these
     from holdfast.observer.bundle import demand_clients
 
     settings = settings_from()
-    last, red_folders = rerun.last_run() if failed else (None, None)
-    named = places.named_run_dir()
+    last_dir, failed_folders = rerun.last_run() if failed else (None, None)
+    requested_dir = places.named_run_dir()
     places.refuse_unwritable()
-    if named and not failed and any((named / "results").glob("*-result.json")):
-        sentence = f"{places.RUN_DIR_VARIABLE} names {named}, which holds the results of another run."
-        raise Refusal(sentence, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
-    where = choice.settle(steps.say)
-    demand_clients(where.profiles.values())  # before a cluster is made for them, or a Job
-    hooks = hooks_for(where.platform)
+    if requested_dir and not failed and any((requested_dir / "results").glob("*-result.json")):
+        message = f"{places.RUN_DIR_VARIABLE} names {requested_dir}, which holds the results of another run."
+        raise Refusal(message, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
+    target = choice.settle(steps.say)
+    demand_clients(target.profiles.values())  # before a cluster is made for them, or a Job
+    hooks = hooks_for(target.platform)
     with (
         nullcontext() if in_cluster else behave_process.forked_ahead(),
         HEARTBEAT.during("preparing the run"),
-        hooks.prepared(where, RunRequest(settings.run, arguments, nodes, red_folders), steps),
+        hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders), steps),
     ):
-        run_dir = last or named or places.new_run_dir(settings.run)
+        run_dir = last_dir or requested_dir or places.new_run_dir(settings.run)
         run_dir.mkdir(parents=True, exist_ok=True)
         environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
-        environment |= {} if seed is None else {SEED_VARIABLE: str(seed)}
-        profiles = choice.settle_profiles(where)
+        if seed is not None:
+            environment[SEED_VARIABLE] = str(seed)
+        profiles = choice.settle_profiles(target)
         wants_workers = (
             jobs or seed is not None or any("jobs" in profile.model_fields_set for profile in profiles.values())
         )
         jobs = jobs or min(profile.jobs for profile in profiles.values())
-        words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *rerun.ARGUMENTS[: 2 * failed]]
-        words += [] if wants_workers else ["-D", DEFAULT_JOBS]
-        words += [word for word in arguments if word != workspace.RUNNER]
-        if last and places.unfinished_mark(last).exists():  # what it never ran is not red, so it is not run now
-            report_run(selection.settings_of(arguments), last / "results", _KILLED)
+        behave_arguments = [f"--runner={_PARALLEL}", "--jobs", str(jobs)]
+        if failed:
+            behave_arguments += rerun.ARGUMENTS[:2]
+        if not wants_workers:
+            behave_arguments += ["-D", DEFAULT_JOBS]
+        behave_arguments += [argument for argument in arguments if argument != workspace.RUNNER]
+        if last_dir and places.unfinished_mark(last_dir).exists():  # --failed misses what a killed run never reached
+            report_run(selection.settings_of(arguments), last_dir / "results", _KILLED)
         places.unfinished_mark(run_dir).touch()
         report.prepare()
-        with use_measured(run_dir, where.connect, profiles), warning.passed_on(run_dir / "results", tell):
-            code = _behave_in_cluster(words, environment, where, steps) if in_cluster else behave(words, environment)
+        with use_measured(run_dir, target.connect, profiles), warning.passed_on(run_dir / "results", announce):
+            code = (
+                _behave_in_cluster(behave_arguments, environment, target, steps)
+                if in_cluster
+                else behave(behave_arguments, environment)
+            )
     return code, run_dir
 
 
-def _without_results(words: str, config: Any) -> str:
-    """Leaves these words where CI would find the outcome of an earlier run, and returns them."""
-    conclusion.without_results(words)
-    _junit_trouble(words, config)
-    return words
+def _record_no_results(message: str, config: Any) -> str:
+    """Replace the previous run's outcome files with `message`, so that CI reads no stale results. Return `message`."""
+    conclusion.without_results(message)
+    _write_junit_error(message, config)
+    return message
 
 
-def _junit_trouble(words: str, config: Any) -> None:
+def _write_junit_error(message: str, config: Any) -> None:
+    """Write a JUnit file that reports `message` as an error, if JUnit output is enabled."""
     if config and config.junit:
-        with suppress(OSError):  # the console has said them
+        with suppress(OSError):  # the message is on the console too
             for file in _junit_files(config):
-                junit.write_trouble(words, file)
+                junit.write_trouble(message, file)
 
 
 def _junit_files(config: Any) -> set[Path]:
@@ -169,15 +182,15 @@ def _junit_files(config: Any) -> set[Path]:
 
 
 def _notify(address: str, text: str, steps: Steps) -> None:
-    """A webhook that fails does not change the outcome."""
-    if address and (why := post(text, address)):
-        steps.say(f"The address of --notify was not told: {why}")
+    """Post `text` to the webhook at `address`, if there is one. A failure is printed, and does not fail the run."""
+    if address and (error := post(text, address)):
+        steps.say(f"Could not post to the --notify webhook: {error}")
 
 
 def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
-    """Run behave against the cluster that `choice` has settled on, as a process of its own; return its exit code.
+    """Run behave in a child process against the selected cluster, and return its exit code.
 
-    INTERRUPTED when the run was stopped by a signal; behave has cleaned up then.
+    If a signal stops the run, wait for behave to clean up, and return INTERRUPTED.
     """
     variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid())}
     if plan := allure_plan.plan_file():  # behave runs in the workspace, which may not be the current folder
@@ -189,44 +202,48 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
 
 
 def _behave_in_cluster(
-    arguments: Sequence[str], environment: dict[str, str], where: choice.Choice, steps: Steps
+    arguments: Sequence[str], environment: dict[str, str], target: choice.Choice, steps: Steps
 ) -> int:
+    """Run behave as a Job in the cluster, and return its exit code."""
     from holdfast.commands.test import in_cluster as run
 
-    with activity("waiting for the suite's pod"):
-        return run.behave(arguments, environment, where, steps)
+    with activity("waiting for the runner pod"):
+        return run.behave(arguments, environment, target, steps)
 
 
 def report_again() -> int:
-    """Build the report of the newest run again, and the page of the catalogue."""
+    """Rebuild the newest run's report and the promise catalogue page."""
     steps = Steps()
     report.prepare()
     newest = report.newest_results()
     verdict = conclusion.conclude(newest.parent)
-    _tell(verdict, newest.parent, steps)
-    _tell_pages(conclusion.build_report(newest.parent, verdict), steps)
+    _print_verdict(verdict, newest.parent, steps)
+    _print_report_paths(conclusion.build_report(newest.parent, verdict), steps)
     return ExitCode.OK
 
 
 def show_catalogue() -> int:
-    """Print every promise with the last word on it, and write the page."""
+    """Print every promise with its latest result, and write catalogue.html."""
     print(conclusion.text_of_catalogue())  # noqa: T201 (what the command is for)
-    _tell_unreadable(Steps())
+    _print_unreadable_features(Steps())
     page = write_whole(places.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none"))
     Steps().say(f"catalogue: {page}")
     return ExitCode.OK
 
 
 def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
-    """Verdict, JUnit, page and report of a finished run, and its exit code: all are green, or none is."""
+    """Print a finished run's verdict, write its JUnit file and report, and return the final exit code.
+
+    These always agree on whether the run has passed.
+    """
     results = run_dir / "results"
     verdict = conclusion.verdict_of(results)
     if code == ExitCode.OK and not verdict.green:
-        steps.say(f"behave ended with 0, but the results say otherwise: {verdict.complaint}")
+        steps.say(f"behave exited with code 0, but the results show a problem: {verdict.complaint}")
         code = ExitCode.PROMISE_BROKEN
     if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not red_results(results):
-        why = "The console says why." if verdict.checked else "No scenario with the id of a promise was run."
-        report_run(config, results, f"The run did not end well: its exit code is {code}.\n{why}")
+        reason = "See the console output." if verdict.checked else "No scenario with the id of a promise was run."
+        report_run(config, results, f"The run failed with exit code {code}.\n{reason}")
     if config.junit:
         for file in _junit_files(config):
             junit.write(last_told(results), file)
@@ -234,27 +251,30 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
     verdict = conclusion.conclude(run_dir)
     for folder in formatter_setup.allure_folders(config):  # behave has exported, but not the results added since
         result_files.export(results, workspace_dir() / folder)
-    left = read_environment(results).get(LEFT, "")
-    said = [f"Mind: {one}" for one in read_caveats(results) if one in left]
-    _tell(verdict, run_dir, steps, said=[*said, *(verdict.stops if workspace.has_console(config) else ())])
+    leftovers = read_environment(results).get(LEFT, "")
+    already_printed = [f"Note: {caveat}" for caveat in read_caveats(results) if caveat in leftovers]
+    if workspace.has_console(config):
+        already_printed.extend(verdict.stops)
+    _print_verdict(verdict, run_dir, steps, already_printed=already_printed)
     with steps.step("building the report", usually_s=2):
         built = conclusion.build_report(run_dir, verdict)
-    _tell_pages(built, steps)
+    _print_report_paths(built, steps)
     return code
 
 
-def _tell_unreadable(steps: Steps) -> None:
-    for why in unreadable():
-        steps.say(f"{why} Its scenarios are not counted.")
+def _print_unreadable_features(steps: Steps) -> None:
+    for error in unreadable():
+        steps.say(f"{error} Its scenarios are not counted.")
 
 
-def _tell(verdict: RunVerdict, run_dir: Path, steps: Steps, said: Sequence[str] = ()) -> None:
-    _tell_unreadable(steps)
-    for line in (*verdict.lines(), *(f"Mind: {one}" for one in read_caveats(run_dir / "results"))):
-        if line not in said:
+def _print_verdict(verdict: RunVerdict, run_dir: Path, steps: Steps, already_printed: Sequence[str] = ()) -> None:
+    """Print the run's verdict and caveats, except for the lines in `already_printed`."""
+    _print_unreadable_features(steps)
+    for line in (*verdict.lines(), *(f"Note: {caveat}" for caveat in read_caveats(run_dir / "results"))):
+        if line not in already_printed:
             steps.say(line)
 
 
-def _tell_pages(built: Path, steps: Steps) -> None:
-    steps.say(f"report: {built}")
-    steps.say(f"catalogue of promises: {built.with_name('catalogue.html')}")
+def _print_report_paths(report_file: Path, steps: Steps) -> None:
+    steps.say(f"report: {report_file}")
+    steps.say(f"catalogue of promises: {report_file.with_name('catalogue.html')}")

@@ -21,74 +21,80 @@ from holdfast.observer.observer import ObserverError
 from holdfast.profiles import Profile
 
 
-def command(say: Callable[[str], object], *, dry_run: bool) -> int:
-    """For the chosen profiles, in their cluster. Raises Refusal."""
-    where = choice.settle(say)
-    profiles, cluster = list(choice.settle_profiles(where).values()), where.connect()
+def command(echo: Callable[[str], object], *, dry_run: bool) -> int:
+    """Run `holdfast uninstall` for the selected profiles, and return the exit code. Raises Refusal."""
+    target = choice.settle(echo)
+    profiles, cluster = list(choice.settle_profiles(target).values()), target.connect()
     try:
-        return uninstall(Removal(cluster, say, dry_run), where.platform, profiles)
+        return uninstall(Removal(cluster, echo, dry_run), target.platform, profiles)
     except NotInstalled as error:
-        sentence = "Another `holdfast uninstall` is at work in this cluster."
-        raise Refusal(sentence, "Run this one again when it has ended.", ExitCode.IN_THE_WAY) from error
+        message = "Another `holdfast uninstall` is running in this cluster."
+        raise Refusal(message, "Try again when it has finished.", ExitCode.IN_THE_WAY) from error
     except (ApiError, ObserverError) as error:
-        sentence = f"holdfast is not wholly removed from {cluster.context}: {str(error).rstrip('.')}."
+        message = f"holdfast was not completely removed from {cluster.context}: {str(error).rstrip('.')}."
         if isinstance(error, Forbidden):
-            raise Refusal(sentence, "Let an administrator run this command.", ExitCode.MISSING_RIGHT) from error
-        raise Refusal(sentence, "Run `holdfast uninstall` again.", ExitCode.NO_PLATFORM) from error
+            raise Refusal(message, "Let an administrator run this command.", ExitCode.MISSING_RIGHT) from error
+        raise Refusal(message, "Run `holdfast uninstall` again.", ExitCode.NO_PLATFORM) from error
 
 
 def uninstall(removal: Removal, platform: ClusterProvider, profiles: Collection[Profile]) -> int:
-    """Returns the exit code. Raises Refusal, ApiError, NotInstalled, ObserverError."""
-    cluster, homes = removal.cluster, {profile.cluster.namespace for profile in profiles}
-    _refuse_another_cluster(cluster, profiles)
-    first = Runs.of(cluster, homes)
-    runs = own.end_runs(removal, platform, first)
-    dead = first.own | runs.own
-    own.await_fault_pods(removal, runs.settled(dead))
-    for profile in () if runs.nameless else profiles:
-        remove_data(removal, platform, profile, dead)
-    there = has_namespace(cluster)  # one that appears later is a new run's
-    changes = there and not removal.dry_run
-    with presence.removing(cluster, in_turn=True) if changes else contextlib.nullcontext():
+    """Stop the profiles' runs, remove holdfast's data and objects, and return the exit code.
+
+    Objects that other teams use are kept. Raises Refusal, ApiError, NotInstalled or ObserverError.
+    """
+    cluster, namespaces = removal.cluster, {profile.cluster.namespace for profile in profiles}
+    _check_cluster_fingerprint(cluster, profiles)
+    initial_runs = Runs.of(cluster, namespaces)
+    runs = own.end_runs(removal, platform, initial_runs)
+    ended_runs = initial_runs.own | runs.own
+    own.await_fault_pods(removal, runs.settled(ended_runs))
+    if not runs.nameless:
+        for profile in profiles:
+            remove_data(removal, platform, profile, ended_runs)
+    is_installed = has_namespace(cluster)  # one that appears later is a new run's
+    will_modify = is_installed and not removal.dry_run
+    with presence.removing(cluster, in_turn=True) if will_modify else contextlib.nullcontext():
         # Read under the lock: a run that is not seen here waits until the block has ended, and of two teams that
         # uninstall at once the second one sees that it is the last.
-        runs = Runs.of(cluster, homes)
-        if changes and (begun := runs.own & runs.alive):
-            raise own.in_the_way(min(begun))
-        teams, busy = Teams.beside(cluster, homes), runs.of_others or workloads.earlier_run(cluster)
-        own.remove_traces(removal, runs, dead)
-        if there:
-            workloads.remove_instances(removal, homes, teams, busy, workloads.in_use(cluster, runs))
-            workloads.remove_earlier(removal, teams, busy)
+        runs = Runs.of(cluster, namespaces)
+        if will_modify and (new_runs := runs.own & runs.alive):
+            raise own.in_the_way(min(new_runs))
+        teams, busy_reason = Teams.beside(cluster, namespaces), runs.of_others or workloads.earlier_run(cluster)
+        own.remove_traces(removal, runs, ended_runs)
+        if is_installed:
+            workloads.remove_instances(removal, namespaces, teams, busy_reason, workloads.in_use(cluster, runs))
+            workloads.remove_earlier(removal, teams, busy_reason)
         for profile in profiles:
             own.remove_lent_roles(removal, profile)
         own.remove_roles(removal, runs)
-        if changes:
-            presence.forget(cluster, dead)
-        if not (why := busy or teams.use()):
-            shared.remove_shared(removal, namespace=there)
-        elif there:
-            removal.stays(f"the namespace {NAMESPACE} with what all teams share", why)
+        if will_modify:
+            presence.forget(cluster, ended_runs)
+        if not (keep_reason := busy_reason or teams.use()):
+            shared.remove_shared(removal, namespace=is_installed)
+        elif is_installed:
+            removal.stays(f"the namespace {NAMESPACE} with its shared objects", keep_reason)
             shared.name_privilege(removal)
-    if (changes and not why) or (not removal.dry_run and lingering.terminating(cluster)):
+    if (will_modify and not keep_reason) or (not removal.dry_run and lingering.terminating(cluster)):
         shared.finish(removal)
-    _conclude(removal)
+    _print_summary(removal)
     return removal.code
 
 
-def _refuse_another_cluster(cluster: Cluster, profiles: Collection[Profile]) -> None:
+def _check_cluster_fingerprint(cluster: Cluster, profiles: Collection[Profile]) -> None:
+    """Raise Refusal if a profile's `cluster.fingerprint` does not match this cluster."""
     for wanted in {profile.cluster.fingerprint for profile in profiles} - {""}:
-        if (found := cluster.get("namespaces", "kube-system")["metadata"]["uid"]) != wanted:
+        if (uid := cluster.get("namespaces", "kube-system")["metadata"]["uid"]) != wanted:
             raise Refusal(
-                f"This is another cluster than the profile was written for (its kube-system has uid {found}).",
+                f"This is not the cluster that the profile was written for (its kube-system has uid {uid}).",
                 "Check the kubeconfig, or correct cluster.fingerprint in the profile.",
                 ExitCode.UNSAFE_TARGET,
             )
 
 
-def _conclude(removal: Removal) -> None:
+def _print_summary(removal: Removal) -> None:
+    """Print the closing lines of an uninstall, with any commands that an administrator must run."""
     if removal.commands:
-        removal.say("This account may not remove the rest. An administrator runs `holdfast uninstall`, or:")
+        removal.say("This account may not remove the rest. Ask an administrator to run `holdfast uninstall`, or:")
         for line in removal.commands:
             removal.say(f"  {line}")
     elif not (removal.done or removal.code):

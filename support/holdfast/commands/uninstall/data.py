@@ -24,35 +24,40 @@ from holdfast.scenario.platform.store_abilities import RemovesTestData
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
 
-_AGAIN = "Run `holdfast profile check`, which installs an observer, and then this again"
-_STOP_S = 15.0  # for an agent to end a run's probes and clean up after them
+_RETRY_ADVICE = "Run `holdfast profile check` to install an observer, then uninstall again"
+_STOP_TIMEOUT_S = 15.0  # for an agent to end a run's probes and clean up after them
 
 
-def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, dead: Collection[str]) -> None:
-    """Through the observer, so before that goes. `dead`: the profile's killed runs."""
-    observer = _observer_of(removal, profile)
+def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, ended_runs: Collection[str]) -> None:
+    """Remove the test data that `ended_runs` have left in the profile's stores.
+
+    This goes through the observer, so call it before the observer is removed.
+    """
+    observer = _find_observer(removal, profile)
     if removal.dry_run:
         if observer and profile.stores:
             removal.say(f"would look for holdfast's own table and keys in: {', '.join(profile.stores)}")
         return
     if not observer:
-        if dead and profile.stores:
-            why = f"no observer runs. {_AGAIN}"
-            removal.stays("what a killed run may have written into the stores", why, ExitCode.PLATFORM_FAILED)
+        if ended_runs and profile.stores:
+            keep_reason = f"no observer is running. {_RETRY_ADVICE}"
+            removal.stays("what a killed run may have written into the stores", keep_reason, ExitCode.PLATFORM_FAILED)
         return
-    if profile.stores and (why := earlier_run(removal.cluster)):  # it may be the profile's, and be writing
-        removal.stays("holdfast's own table and keys, if there are any", why)
+    if profile.stores and (keep_reason := earlier_run(removal.cluster)):  # it may be the profile's, and be writing
+        removal.stays("holdfast's own table and keys, if there are any", keep_reason)
         return
-    for agent in observer.agents() if dead else ():
-        for run in dead:  # or its writers would go on
+    for agent in observer.agents() if ended_runs else ():
+        for run in ended_runs:  # or its writers would go on
             with contextlib.suppress(ObserverError):
-                agent.call("POST", "stop", {"of": run}, _STOP_S)
-    whole = completed(profile, removal.cluster)
-    suite = Suite(settings_from(), whole, removal.cluster, platform, Limits(), Lazy(lambda: observer), Lazy(no_faults))
-    for name, entry in whole.stores.items():
+                agent.call("POST", "stop", {"of": run}, _STOP_TIMEOUT_S)
+    full_profile = completed(profile, removal.cluster)
+    suite = Suite(
+        settings_from(), full_profile, removal.cluster, platform, Limits(), Lazy(lambda: observer), Lazy(no_faults)
+    )
+    for name, entry in full_profile.stores.items():
         world = World(suite, "uninstall", name)
         world.installation = GenericSystem(world)
-        world.installation.left_data.ended_runs = dead
+        world.installation.left_data.ended_runs = ended_runs
         try:
             store = any_store_of(world.installation, entry.noun)
             is_running = bool(store.pods()) or not entry.has_pods
@@ -61,17 +66,21 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
             for spared, reason in world.installation.left_data.spared.items():
                 removal.stays(f"{spared} in {name}", reason)
         except TROUBLE as error:
-            why = f"it could not be asked ({redact(explanation_of(error).headline.rstrip('.'))}). {_AGAIN}"
-            code = ExitCode.PLATFORM_FAILED if dead else ExitCode.OK
-            removal.stays(f"whatever a killed run has written into {name}", why, code)
+            cause = redact(explanation_of(error).headline.rstrip("."))
+            keep_reason = f"the store could not be queried ({cause}). {_RETRY_ADVICE}"
+            code = ExitCode.PLATFORM_FAILED if ended_runs else ExitCode.OK
+            removal.stays(f"whatever a killed run has written into {name}", keep_reason, code)
 
 
-def _observer_of(removal: Removal, profile: Profile) -> Observer | None:
-    """One that the profile has used: passwords go through it."""
-    home = profile.cluster.namespace
-    own = [one for one in installed(removal.cluster, DAEMONSETS, "observer") if home in users_of(one)]
-    for pods in [*(f"{INSTANCE}={one['metadata']['name']}" for one in own), f"{ROLE}=observer,!{INSTANCE}"]:
+def _find_observer(removal: Removal, profile: Profile) -> Observer | None:
+    """Return a running observer that this profile has used, or None. No other is trusted with its passwords."""
+    namespace = profile.cluster.namespace
+    daemonsets = [body for body in installed(removal.cluster, DAEMONSETS, "observer") if namespace in users_of(body)]
+    for selector in [
+        *(f"{INSTANCE}={body['metadata']['name']}" for body in daemonsets),
+        f"{ROLE}=observer,!{INSTANCE}",
+    ]:
         with contextlib.suppress(ObserverError):  # another account of the team has made it, with a token for itself
-            if (observer := Observer(removal.cluster, "uninstall", [profile])).adopt(pods) and observer.agents():
+            if (observer := Observer(removal.cluster, "uninstall", [profile])).adopt(selector) and observer.agents():
                 return observer
     return None

@@ -1,4 +1,4 @@
-"""What keeps the namespace `holdfast` from going. While it is Terminating, no team can begin a run."""
+"""Handles what blocks the deletion of the namespace `holdfast`. While it is Terminating, no team can start a run."""
 
 from __future__ import annotations
 
@@ -10,46 +10,56 @@ from holdfast.kube.lookups import find
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE, ROLE
 
-_WHAT = f"the namespace {NAMESPACE}"
+_NAMESPACE_TITLE = f"the namespace {NAMESPACE}"
 
 
 def release_stranded(removal: Removal) -> None:
-    """No kubelet confirms the end of a pod on a lost node. Observer and janitor hold nothing that needs one to."""
+    """Force-delete observer and janitor pods that are stuck Terminating on a node that is not ready.
+
+    No kubelet will confirm that they have stopped, and they hold no state that needs such a confirmation.
+    """
     pods = removal.find("pods", NAMESPACE, f"{ROLE} in (observer,janitor)")
-    if going := [pod for pod in pods if "deletionTimestamp" in pod["metadata"]]:
-        lost = {node["metadata"]["name"] for node in removal.find("nodes", None) if not is_ready(node)}
-        for pod in (one for one in going if one["spec"].get("nodeName") in lost):
-            if removal.cluster.allowed("delete", "pods", NAMESPACE):
+    if terminating_pods := [pod for pod in pods if "deletionTimestamp" in pod["metadata"]]:
+        lost_nodes = {node["metadata"]["name"] for node in removal.find("nodes", None) if not is_ready(node)}
+        for pod in terminating_pods:
+            if pod["spec"].get("nodeName") in lost_nodes and removal.cluster.allowed("delete", "pods", NAMESPACE):
                 removal.cluster.delete("pods", pod["metadata"]["name"], NAMESPACE, grace=0)
 
 
 def name_unseen(removal: Removal, error: ApiError) -> None:
-    """For a namespace that is kept because its content cannot be listed."""
+    """Report that holdfast's namespace is kept because its contents could not be listed."""
     code = ExitCode.MISSING_RIGHT if isinstance(error, Forbidden) else ExitCode.PLATFORM_FAILED
-    down = [one["metadata"]["name"] for one in removal.find("apiservices", None) if not _true(one, "Available")]
+    down = [
+        service["metadata"]["name"]
+        for service in removal.find("apiservices", None)
+        if not _true_conditions(service, "Available")
+    ]
     if down and code == ExitCode.PLATFORM_FAILED:
-        why = f"it would stay Terminating while the APIService {down[0]} is not Available. Run this again when it is"
+        reason = f"it would stay Terminating while the APIService {down[0]} is not Available. Fix that, then retry"
     else:
-        why = f"not all that it holds can be seen ({error})"
-    removal.stays(_WHAT, why, code)
+        reason = f"its contents could not all be listed ({error})"
+    removal.stays(_NAMESPACE_TITLE, reason, code)
 
 
 def terminating(cluster: Cluster) -> Json | None:
-    """The namespace, if it is being deleted."""
+    """Return holdfast's Namespace object if it is being deleted, and otherwise None."""
     namespace = find(cluster, "namespaces", NAMESPACE)
     return namespace if "deletionTimestamp" in namespace.get("metadata", {}) else None
 
 
 def name_stuck(removal: Removal) -> bool:
-    """Whether the namespace is Terminating; if so, says why in its controller's words."""
-    if not (found := terminating(removal.cluster)):
+    """If holdfast's namespace is still Terminating, report the reasons from its conditions and return True."""
+    if not (namespace := terminating(removal.cluster)):
         return False
-    reasons = "; ".join(one.get("message", "") for one in _true(found)) or "no reason is given yet"
-    look = f"No run can begin until it is gone: kubectl describe namespace {NAMESPACE}"
-    removal.stays(_WHAT, f"it is still Terminating ({reasons}). {look}", ExitCode.PLATFORM_FAILED)
+    reasons = (
+        "; ".join(condition.get("message", "") for condition in _true_conditions(namespace)) or "no reason is given yet"
+    )
+    advice = f"No run can begin until it is gone: kubectl describe namespace {NAMESPACE}"
+    removal.stays(_NAMESPACE_TITLE, f"it is still Terminating ({reasons}). {advice}", ExitCode.PLATFORM_FAILED)
     return True
 
 
-def _true(body: Json, kind: str = "") -> list[Json]:
+def _true_conditions(body: Json, kind: str = "") -> list[Json]:
+    """Return an object's conditions whose status is True, optionally only those of the type `kind`."""
     conditions = body.get("status", {}).get("conditions") or []
-    return [one for one in conditions if one["status"] == "True" and kind in ("", one["type"])]
+    return [condition for condition in conditions if condition["status"] == "True" and kind in ("", condition["type"])]

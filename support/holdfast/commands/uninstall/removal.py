@@ -1,4 +1,4 @@
-"""Deletes objects, and says what went, what stays, and what an administrator has to delete."""
+"""Deletes objects, and reports what was removed, what stays, and what an administrator has to delete."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Key = tuple[str, str, str | None]  # kind, name, namespace
 
 @dataclass(slots=True)
 class Removal:
-    """One uninstall. With `dry_run` it changes nothing, and says the same."""
+    """Performs and reports the deletions of one uninstall. With `dry_run`, it only reports them."""
 
     cluster: Cluster
     say: Callable[[str], object]
@@ -28,14 +28,14 @@ class Removal:
     _handled: set[Key] = field(default_factory=set)
 
     def find(self, kind: str, namespace: str | None, labels: str = "") -> list[Json]:
-        """None if the account may not look."""
+        """List objects of a kind. Return an empty list if the account may not list them."""
         try:
             return self.cluster.list(kind, namespace, labels)
         except Forbidden:
             return []
 
     def may_exist(self, kind: str, name: str, namespace: str | None = NAMESPACE) -> bool:
-        """Also if the account may not look."""
+        """Return True if the object exists and is not being deleted, or if the account may not read it."""
         try:
             return "deletionTimestamp" not in self.cluster.get(kind, name, namespace)["metadata"]
         except NotFound:
@@ -44,7 +44,7 @@ class Removal:
             return True
 
     def pass_over(self, kind: str, name: str, namespace: str | None = NAMESPACE) -> None:
-        """It was dealt with, although a dry run still finds it."""
+        """Mark an object as handled, so that it is not reported again when a dry run still finds it."""
         self._handled.add((kind, name, namespace))
 
     def is_ours(self, kind: str, metadata: Json) -> bool:
@@ -58,9 +58,9 @@ class Removal:
         return is_bare_janitor and not is_foreign(self.cluster, "namespaces", NAMESPACE, None)
 
     def delete(self, kind: str, name: str, namespace: str | None = NAMESPACE, *, verb: str = "delete") -> bool:
-        """Delete an object if it is holdfast's. Return False if that is left to an administrator.
+        """Delete an object if holdfast created it. Return False if an administrator has to do that instead.
 
-        That is so unless the account can read the object's mark, and has `verb` on it.
+        That is the case if the account cannot read the object, or lacks the RBAC verb `verb` for it.
         """
         if (kind, name, namespace) in self._handled:
             return True
@@ -89,15 +89,17 @@ class Removal:
         for body in bodies:
             self.delete(kind, body["metadata"]["name"], body["metadata"].get("namespace"), verb=verb)
 
-    def removed(self, what: str) -> None:
+    def removed(self, description: str) -> None:
+        """Count and print something that was removed, or that would be in a dry run."""
         self.done += 1
-        self.say(f"{'would remove' if self.dry_run else 'removed'}: {what}")
+        self.say(f"{'would remove' if self.dry_run else 'removed'}: {description}")
 
-    def stays(self, what: str, why: str, code: ExitCode = ExitCode.OK) -> None:
-        """`code`: how the command ends, if this should have gone."""
+    def stays(self, description: str, reason: str, code: ExitCode = ExitCode.OK) -> None:
+        """Print that something is kept, and why. The first non-zero `code` becomes the command's exit code."""
         self.code = self.code or code
-        self.say(f"stays: {what}, because {why}")
+        self.say(f"stays: {description}, because {reason}")
 
-    def leave_to_administrator(self, words: str) -> None:
+    def leave_to_administrator(self, kubectl_arguments: str) -> None:
+        """Record a kubectl command that an administrator must run, and make the uninstall exit with an error."""
         self.code = self.code or ExitCode.MISSING_RIGHT
-        self.commands.append(f"kubectl {words} --ignore-not-found")
+        self.commands.append(f"kubectl {kubectl_arguments} --ignore-not-found")

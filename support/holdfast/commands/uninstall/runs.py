@@ -1,4 +1,4 @@
-"""Whose runs and faults are in the cluster."""
+"""Finds the runs and faults in the cluster, and which team each belongs to."""
 
 from __future__ import annotations
 
@@ -16,76 +16,93 @@ from holdfast.observer import presence
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.instances import users_of
 
-_IN_TARGET = re.compile(r"(?:^|\s)([a-z0-9-]+)/|^([a-z0-9-]+) \(")  # namespace/pod, or the namespace under load
+_NAMESPACE_IN_TARGET = re.compile(
+    r"(?:^|\s)([a-z0-9-]+)/|^([a-z0-9-]+) \("
+)  # namespace/pod, or the namespace under load
 
 
 @dataclass(frozen=True, slots=True)
 class Runs:
-    """The runs that have left a trace, seen from the profiles of the namespaces `homes`."""
+    """The runs that are recorded in the cluster. `homes` are the namespaces of the profiles being uninstalled."""
 
     homes: frozenset[str]
-    places: Mapping[str, Collection[str]]  # run -> its profiles' namespaces; a run of an earlier release tells none
+    places: Mapping[str, Collection[str]]  # run -> its profiles' namespaces; earlier releases record none
     alive: frozenset[str]
     leased: frozenset[str]
     faults: Sequence[Intent]
 
     @classmethod
-    def of(cls, cluster: Cluster, homes: Collection[str]) -> Runs:
-        """Raises ApiError."""
-        places: dict[str, set[str]] = {}
+    def of(cls, cluster: Cluster, namespaces: Collection[str]) -> Runs:
+        """Read the registered runs, their Leases and their faults from the cluster. Raises ApiError."""
+        run_namespaces: dict[str, set[str]] = {}
         entries, faults = presence.entries(cluster), []
         with contextlib.suppress(Forbidden):  # such an account may remove nothing that a revert needs
             faults = intents.read_all(cluster)
-        found = cluster.list("leases", NAMESPACE, f"{lease.LABEL}=true")
-        leases = {one["metadata"]["name"].removeprefix("run-"): one for one in found}
+        lease_objects = cluster.list("leases", NAMESPACE, f"{lease.LABEL}=true")
+        leases = {body["metadata"]["name"].removeprefix("run-"): body for body in lease_objects}
         for entry in entries:
-            places.setdefault(entry.run, set()).update(entry.namespaces)
+            run_namespaces.setdefault(entry.run, set()).update(entry.namespaces)
         for run, body in leases.items():
-            places.setdefault(run, set()).update(users_of(body))
-        silent = {run for run in {*leases, *(one.run for one in faults)} if not places.get(run)}
-        for fault in (one for one in faults if one.run in silent):
-            places.setdefault(fault.run, set()).update(_namespaces_of(fault))
-        alive = {one.run for one in entries if one.alive} | {run for run in leases if _is_renewed(cluster, leases[run])}
-        return cls(frozenset(homes), places, frozenset(alive), frozenset(leases), faults)
+            run_namespaces.setdefault(run, set()).update(users_of(body))
+        without_namespace = {fault.run for fault in faults if not run_namespaces.get(fault.run)}
+        for fault in faults:
+            if fault.run in without_namespace:
+                run_namespaces.setdefault(fault.run, set()).update(_namespaces_of(fault))
+        alive = {entry.run for entry in entries if entry.alive} | {
+            run for run in leases if _is_renewed(cluster, leases[run])
+        }
+        return cls(frozenset(namespaces), run_namespaces, frozenset(alive), frozenset(leases), faults)
 
     @property
     def own(self) -> set[str]:
-        return {run for run, some in self.places.items() if not self.homes.isdisjoint(some)}
+        """The ids of the runs that test a namespace of the profiles being uninstalled."""
+        return {run for run, namespaces in self.places.items() if not self.homes.isdisjoint(namespaces)}
 
     @property
     def nameless(self) -> list[str]:
-        """Live runs that may be anybody's."""
+        """The ids of the active runs that have recorded no namespace, and so could belong to any team."""
         return sorted(run for run in self.alive if not self.places[run])
 
     @property
     def own_faults(self) -> list[Intent]:
+        """The active faults of the profiles being uninstalled."""
         return [fault for fault in self.faults if self._is_own(fault)]
 
     @property
     def of_others(self) -> str:
-        """Why shared objects are needed just now; empty if they are not."""
+        """A message that names another team's active run or fault, which needs the shared objects, or "" if there is
+        none.
+        """
         if running := sorted(self.alive - self.own):
-            return f"the run {running[0]} is at work"
-        if open_ones := [fault for fault in self.faults if not self._is_own(fault)]:
-            return f"a fault of the run {open_ones[0].run} is open"
+            return f"the run {running[0]} is active"
+        if other_faults := [fault for fault in self.faults if not self._is_own(fault)]:
+            return f"a fault of the run {other_faults[0].run} is active"
         return ""
 
     def settled(self, runs: set[str]) -> set[str]:
-        """Those of these runs that have no fault open for another profile, which they also served."""
+        """Return `runs` without those that still have an active fault for a profile that is not being uninstalled."""
         return runs - {fault.run for fault in self.faults if not self._is_own(fault)}
 
     def _is_own(self, fault: Intent) -> bool:
-        """Also one that names no namespace, or one that a system has made itself, if the run is ours."""
-        hit, of_run = _namespaces_of(fault), {*self.places.get(fault.run, ())}
-        return bool(hit & self.homes) or (fault.run in self.own and (not hit or of_run <= self.homes))
+        """Return whether a fault belongs to the profiles being uninstalled.
+
+        That includes a fault of their runs that names no namespace, or a namespace that the tested system has created.
+        """
+        fault_namespaces, run_namespaces = _namespaces_of(fault), {*self.places.get(fault.run, ())}
+        return bool(fault_namespaces & self.homes) or (
+            fault.run in self.own and (not fault_namespaces or run_namespaces <= self.homes)
+        )
 
 
 def _namespaces_of(fault: Intent) -> set[str]:
+    """Return the namespaces that a fault affects, from its record or else from the description of its target."""
     named = {getattr(remedy, "namespace", "") for remedy in fault.remedies} | {fault.name.partition(".")[2]}
-    return (named - {"", NAMESPACE}) or {one or other for one, other in _IN_TARGET.findall(fault.target)}
+    return (named - {"", NAMESPACE}) or {
+        pod_namespace or load_namespace for pod_namespace, load_namespace in _NAMESPACE_IN_TARGET.findall(fault.target)
+    }
 
 
 def _is_renewed(cluster: Cluster, body: Json) -> bool:
-    """A run writes the API server's time into its Lease."""
+    """Return whether a run's Lease has not expired. Both times come from the API server's clock."""
     renewed = body.get("spec", {}).get("renewTime") or body["metadata"]["creationTimestamp"]
     return (cluster.now() - datetime.fromisoformat(renewed)).total_seconds() < lease.DURATION_S

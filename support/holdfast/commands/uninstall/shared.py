@@ -1,4 +1,4 @@
-"""What goes with the last team: the namespace `holdfast` with all of ours in it, and the cluster-wide roles."""
+"""Removes the shared objects when the last team uninstalls: the namespace `holdfast` and the cluster-wide roles."""
 
 from __future__ import annotations
 
@@ -25,30 +25,33 @@ _UNLABELLED = {  # what earlier releases created without a label
     ("serviceaccounts", "janitor"),
 }
 _IN_EVERY_NAMESPACE = {  # by Kubernetes, Istio and OpenShift
-    *(("serviceaccounts", one) for one in ("default", "builder", "deployer")),
-    *(("configmaps", one) for one in ("kube-root-ca.crt", "istio-ca-root-cert", "istio-ca-crl")),
+    *(("serviceaccounts", name) for name in ("default", "builder", "deployer")),
+    *(("configmaps", name) for name in ("kube-root-ca.crt", "istio-ca-root-cert", "istio-ca-crl")),
     ("configmaps", "openshift-service-ca.crt"),
-    *(("rolebindings", f"system:{one}") for one in ("image-pullers", "image-builders", "deployers")),
+    *(("rolebindings", f"system:{name}") for name in ("image-pullers", "image-builders", "deployers")),
 }
-# What one of these owns goes with it, such as a scanner's report. An owner that is not ours keeps the namespace itself.
+# Objects with such an owner, like a scanner's report, are deleted with it. A foreign owner keeps the namespace anyway.
 _OWNERS = {"Pod", "ReplicaSet", "Deployment", "DaemonSet", "Job", "ServiceAccount", "ConfigMap", "Role"}
 _ROLES = (OLD_RIGHTS, janitor.ROLE_NAME, "holdfast-uncordon")
 _GONE_S = 90.0
-_SHOWN = 3
+_MAX_NAMES = 3
 
 
 def remove_shared(removal: Removal, *, namespace: bool) -> None:
-    """Without `namespace`, only what is outside it."""
+    """Delete the objects that all teams share. If `namespace` is False, delete only those outside
+    holdfast's namespace.
+    """
     cluster = removal.cluster
-    for line in [] if removal.dry_run else probe_pods.remove_left(cluster, 0):
-        removal.say(line)
+    if not removal.dry_run:
+        for line in probe_pods.remove_left(cluster, 0):
+            removal.say(line)
     for kind in _KINDS if namespace else ():
         for body in removal.find(kind, NAMESPACE):
-            if _is_marked(removal, kind, body["metadata"]) and not _is_the_lock(kind, body):
+            if _is_marked(removal, kind, body["metadata"]) and not _is_run_registry(kind, body):
                 removal.delete(kind, body["metadata"]["name"])
     for kind in RBAC_KINDS:
-        found = [one for one in removal.find(kind, None, MANAGED_BY) if _role_of(one) in _ROLES]
-        removal.delete_all(kind, found, verb=OF_ADMINISTRATORS)
+        roles = [body for body in removal.find(kind, None, MANAGED_BY) if _base_role_name(body) in _ROLES]
+        removal.delete_all(kind, roles, verb=OF_ADMINISTRATORS)
     if not namespace:
         return
     if is_foreign(cluster, "namespaces", NAMESPACE, None):
@@ -56,37 +59,38 @@ def remove_shared(removal: Removal, *, namespace: bool) -> None:
         name_privilege(removal)
         return
     try:
-        foreign = _foreign(removal)
+        foreign = _find_foreign_objects(removal)
     except ApiError as error:
         lingering.name_unseen(removal, error)
         return
     if foreign:
-        more = f" and {len(foreign) - _SHOWN} more" if foreign[_SHOWN:] else ""
-        removal.stays(
-            f"the namespace {NAMESPACE}", f"it holds what is not holdfast's: {', '.join(foreign[:_SHOWN])}{more}"
-        )
+        more = f" and {len(foreign) - _MAX_NAMES} more" if foreign[_MAX_NAMES:] else ""
+        names = ", ".join(foreign[:_MAX_NAMES])
+        removal.stays(f"the namespace {NAMESPACE}", f"it contains objects that holdfast did not create: {names}{more}")
         name_privilege(removal)
     else:
         removal.delete("namespaces", NAMESPACE, None)
 
 
 def name_privilege(removal: Removal) -> None:
-    """Of the namespace, which stays, if no role is left that runs the node agent."""
+    """Warn if holdfast's namespace still admits privileged pods although no remaining Role runs the node agent."""
     cluster = removal.cluster
     if is_privileged(cluster.get("namespaces", NAMESPACE)) and not is_privileged_for_others(cluster, ()):
         command = f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce-"
-        removal.say(f"It admits privileged pods. If only the node agent needed that: {command}")
+        removal.say(f"The namespace still admits privileged pods. If only the node agent needed that, run: {command}")
 
 
 def finish(removal: Removal) -> None:
-    """Removes the list of runs unless one has begun meanwhile, and waits until what was deleted is gone."""
+    """Delete the ConfigMap that lists runs, and wait for all deletions to finish. Do neither if a new run
+    has started.
+    """
     cluster, deadline = removal.cluster, Deadline(_GONE_S)
     if has_namespace(cluster):
-        if any(one.alive for one in presence.entries(cluster)):
+        if any(run.alive for run in presence.entries(cluster)):
             return
         if cluster.allowed("delete", "configmaps", NAMESPACE):
             delete_owned(cluster, "configmaps", presence.CONFIG_MAP, NAMESPACE)
-    while _is_going(cluster):
+    while _is_deletion_pending(cluster):
         if deadline.over:
             if not lingering.name_stuck(removal):
                 removal.say(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
@@ -95,27 +99,29 @@ def finish(removal: Removal) -> None:
         SYSTEM_CLOCK.sleep(0.5)
 
 
-def _is_going(cluster: Cluster) -> bool:
+def _is_deletion_pending(cluster: Cluster) -> bool:
+    """Return whether holdfast's namespace or pods are still being deleted. The pods of a new run do not count."""
     try:
         if "deletionTimestamp" in cluster.get("namespaces", NAMESPACE)["metadata"]:
             return True
     except NotFound:
         return False
-    restarted = any(one.alive for one in presence.entries(cluster))
+    restarted = any(run.alive for run in presence.entries(cluster))
     return not restarted and bool(cluster.list("pods", NAMESPACE, MANAGED_BY))
 
 
-def _foreign(removal: Removal) -> list[str]:
+def _find_foreign_objects(removal: Removal) -> list[str]:
+    """Return `kind/name` of each object in holdfast's namespace that neither holdfast nor the cluster has created."""
     cluster = removal.cluster
-    found = []
+    foreign = []
     for kind in cluster.namespaced_kinds():
         plural = kind.rpartition("/")[2]
         for body in cluster.list(kind, NAMESPACE) if plural != "events" else ():
             name, owners = body["metadata"]["name"], body["metadata"].get("ownerReferences") or []
-            owned = owners and all(one["kind"] in _OWNERS for one in owners)
+            owned = owners and all(owner["kind"] in _OWNERS for owner in owners)
             if not (owned or _is_ours(removal, plural, body) or (plural, name) in _IN_EVERY_NAMESPACE):
-                found.append(f"{plural}/{name}")
-    return found
+                foreign.append(f"{plural}/{name}")
+    return foreign
 
 
 def _is_ours(removal: Removal, kind: str, body: Json) -> bool:
@@ -135,10 +141,11 @@ def _is_marked(removal: Removal, kind: str, metadata: Json) -> bool:
     return has_label(kind, metadata)
 
 
-def _is_the_lock(kind: str, body: Json) -> bool:
+def _is_run_registry(kind: str, body: Json) -> bool:
+    """Return whether this is the ConfigMap that lists the active runs, which is also the uninstall's lock."""
     return (kind, body["metadata"]["name"]) == ("configmaps", presence.CONFIG_MAP)
 
 
-def _role_of(body: Json) -> str:
-    """Its name without the team's."""
+def _base_role_name(body: Json) -> str:
+    """Return the name of a role or binding without the team's suffix, which follows the first dot."""
     return str(body["metadata"]["name"].partition(".")[0])

@@ -16,50 +16,61 @@ from holdfast.observer.instances import installed, users_of
 from holdfast.runner.rbac_manifest import RIGHTS_FOR
 
 MANAGED_BY = "app.kubernetes.io/managed-by=holdfast"
-_SHOWN = 3
+_MAX_NAMES = 3
 
 
 @dataclass(frozen=True, slots=True)
 class Teams:
-    """The others."""
+    """The other teams that use holdfast in this cluster, each identified by its namespace."""
 
-    current: frozenset[str]  # they use an observer or janitor of their own version, or have rights of their own
-    earlier: frozenset[str]  # known only by what every release leaves: they may use the earlier ones
+    current: frozenset[str]  # registered with a versioned observer or janitor, or given their own RBAC objects
+    earlier: frozenset[str]  # known only by a RoleBinding, so they may use an earlier release's observer and janitor
     vanished: frozenset[str]  # their namespaces are gone
     all_seen: bool  # whether the account may list RoleBindings everywhere
 
     @classmethod
-    def beside(cls, cluster: Cluster, homes: Collection[str]) -> Teams:
-        """Raises ApiError."""
-        workloads = [
-            one for own in (agents.WORKLOAD, janitor.WORKLOAD) for one in installed(cluster, own.kind, own.role)
-        ]
-        current = {name for one in workloads for name in users_of(one)}
+    def beside(cls, cluster: Cluster, own_namespaces: Collection[str]) -> Teams:
+        """Find the teams that use holdfast, other than those of `own_namespaces`. Raises ApiError."""
+        current: set[str] = set()
+        for workload in (agents.WORKLOAD, janitor.WORKLOAD):
+            for body in installed(cluster, workload.kind, workload.role):
+                current.update(users_of(body))
         try:
             bindings, all_seen = cluster.list("rolebindings", None, MANAGED_BY), True
-            earlier = {one["metadata"]["namespace"] for one in bindings if _is_a_teams(cluster, one)}
+            earlier = {binding["metadata"]["namespace"] for binding in bindings if _is_team_binding(cluster, binding)}
         except Forbidden:
             bindings, earlier, all_seen = [], set(), False
-        current |= {one["metadata"]["labels"].get(RIGHTS_FOR, "") for one in bindings} - {""}
-        there = {name for name in (current | earlier) - {*homes} if has_namespace(cluster, name)}
+        current |= {binding["metadata"]["labels"].get(RIGHTS_FOR, "") for binding in bindings} - {""}
+        existing = {name for name in (current | earlier) - {*own_namespaces} if has_namespace(cluster, name)}
         return cls(
-            frozenset(current & there), frozenset((earlier - current) & there), frozenset(current - there), all_seen
+            frozenset(current & existing),
+            frozenset((earlier - current) & existing),
+            frozenset(current - existing),
+            all_seen,
         )
 
     def use(self, *, only_earlier: bool = False) -> str:
-        """Why something that all share stays; empty if it need not."""
+        """Return why shared objects must be kept for other teams, or "" if they can be deleted.
+
+        `only_earlier` considers only the teams that may be on an earlier release.
+        """
         if users := self.earlier if only_earlier else self.current | self.earlier:
             return used_by(users)
         return "" if self.all_seen else "this account cannot see whether other teams use it"
 
 
 def used_by(namespaces: Collection[str]) -> str:
-    more = f" and {len(namespaces) - _SHOWN} more" if len(namespaces) > _SHOWN else ""
-    return f"it is used for the namespace{'s' * (len(namespaces) > 1)} {', '.join(sorted(namespaces)[:_SHOWN])}{more}"
+    """Return a reason for keeping an object, which lists the namespaces that use it."""
+    more = f" and {len(namespaces) - _MAX_NAMES} more" if len(namespaces) > _MAX_NAMES else ""
+    noun = "namespaces" if len(namespaces) > 1 else "namespace"
+    return f"it is used for the {noun} {', '.join(sorted(namespaces)[:_MAX_NAMES])}{more}"
 
 
-def _is_a_teams(cluster: Cluster, binding: Json) -> bool:
-    """The rights of earlier releases have the same name in an ingress controller's namespace, but only list pods."""
+def _is_team_binding(cluster: Cluster, binding: Json) -> bool:
+    """Return whether a RoleBinding shows that a team tests its namespace with holdfast.
+
+    Earlier releases also put a Role of the same name into the ingress controller's namespace, but it only lists pods.
+    """
     name, namespace = binding["metadata"]["name"], binding["metadata"]["namespace"]
     if name != OLD_RIGHTS or namespace == NAMESPACE:
         return bool(name == janitor.ROLE_NAME)

@@ -1,4 +1,4 @@
-"""Takes the profiles off the observers and janitors, and removes those that nobody uses any more."""
+"""Unregisters the profiles from the observers and janitors, and removes those that nobody uses any more."""
 
 from __future__ import annotations
 
@@ -21,75 +21,98 @@ EARLIER = (
     ((DAEMONSETS, OLD_OBSERVER), ("configmaps", "observer-agent")),
     (("deployments", OLD_JANITOR), ("configmaps", "janitor-agent"), ("rolebindings", "janitor"), ("roles", "janitor")),
 )
-_ASKED_S = 3.0
+_REQUEST_TIMEOUT_S = 3.0
 
 
 def in_use(cluster: Cluster, runs: Runs) -> set[str]:
-    """The workloads that live runs have named. While another's run has a Lease or a fault, any janitor may be due."""
-    used = {name for one in presence.entries(cluster) if one.alive for name in one.uses}
+    """Return the names of the observers and janitors that active runs may need.
+
+    While another team's run holds a Lease or has an active fault, that includes every janitor, because any of them may
+    have to revert the fault.
+    """
+    used: set[str] = set()
+    for run in presence.entries(cluster):
+        if run.alive:
+            used.update(run.uses)
     if runs.leased - runs.own or len(runs.faults) > len(runs.own_faults):
-        used |= {one["metadata"]["name"] for one in installed(cluster, janitor.WORKLOAD.kind, janitor.WORKLOAD.role)}
+        used |= {body["metadata"]["name"] for body in installed(cluster, janitor.WORKLOAD.kind, janitor.WORKLOAD.role)}
     return used
 
 
-def remove_instances(removal: Removal, homes: Collection[str], teams: Teams, busy: str, used: Collection[str]) -> None:
-    """`busy`: why another's run needs what is shared. `used`: the workloads that runs may need."""
+def remove_instances(
+    removal: Removal, namespaces: Collection[str], teams: Teams, busy_reason: str, used: Collection[str]
+) -> None:
+    """Unregister `namespaces` from every observer and janitor, and delete those that are then unused.
+
+    Those named in `used` are kept while another team's run needs them, which `busy_reason` describes.
+    """
     for workload in (agents.WORKLOAD, janitor.WORKLOAD):
-        for found in installed(removal.cluster, workload.kind, workload.role):
-            instance, users = Instance(removal.cluster, workload.kind, found["metadata"]["name"]), users_of(found)
-            needed = busy if instance.name in used else ""
-            others = users.keys() - homes - teams.vanished
+        for body in installed(removal.cluster, workload.kind, workload.role):
+            instance, users = Instance(removal.cluster, workload.kind, body["metadata"]["name"]), users_of(body)
+            needed = busy_reason if instance.name in used else ""
+            others = users.keys() - namespaces - teams.vanished
             if not removal.cluster.allowed("patch", workload.kind, NAMESPACE):
-                if users.keys() & homes:
-                    removal.stays(_title(instance), "this account may not change it", ExitCode.MISSING_RIGHT)
+                if users.keys() & namespaces:
+                    removal.stays(_display_name(instance), "this account may not change it", ExitCode.MISSING_RIGHT)
                 continue
             if users.keys() - others and not removal.dry_run:
                 instance.leave(users.keys() - others, shrink=not needed)
             if not (needed or others):
-                _remove(removal, instance, instance.objects())
-            elif not others or users.keys() & homes:
-                removal.stays(_title(instance), needed or used_by(others))
+                _remove_agent(removal, instance, instance.objects())
+            elif not others or users.keys() & namespaces:
+                removal.stays(_display_name(instance), needed or used_by(others))
 
 
-def remove_earlier(removal: Removal, teams: Teams, busy: str) -> None:
-    """A team on an earlier release would get them back with its next run."""
+def remove_earlier(removal: Removal, teams: Teams, busy_reason: str) -> None:
+    """Delete the observer and janitor of earlier releases, unless another team may need them.
+
+    A team on an earlier release would reinstall them with its next run.
+    """
     for objects in EARLIER:
         instance = Instance(removal.cluster, *objects[0])
         if not removal.find("pods", NAMESPACE, f"{ROLE}={instance.name},!{INSTANCE}") and not teams.all_seen:
             continue
         if not removal.may_exist(*objects[0]):
             continue
-        if why := busy or teams.use(only_earlier=True):
-            is_open = ", which is open to every pod," if instance.kind == DAEMONSETS else ""
-            removal.stays(f"{_title(instance)} of an earlier release{is_open}".removesuffix(","), why)
+        if reason := busy_reason or teams.use(only_earlier=True):
+            warning = ", which is open to every pod" if instance.kind == DAEMONSETS else ""
+            removal.stays(f"{_display_name(instance)} of an earlier release{warning}", reason)
         else:
-            _remove(removal, instance, objects)
+            _remove_agent(removal, instance, objects)
 
 
 def earlier_run(cluster: Cluster) -> str:
-    """A harmless run of an earlier release shows only by its probes; says so if one does."""
+    """Return a message if a run of an earlier release is active, and otherwise "".
+
+    Without faults, such a run can be detected only by the probes in its observer.
+    """
     observer = Observer(cluster)
     for agent in observer.agents() if observer.adopt(f"{ROLE}=observer,!{INSTANCE}") else ():
         try:
-            if agent.call("GET", "clock", None, _ASKED_S).get("running"):
+            if agent.call("GET", "clock", None, _REQUEST_TIMEOUT_S).get("running"):
                 return "a run of an earlier release is probing"
         except ObserverError:
             continue
     return ""
 
 
-def _remove(removal: Removal, instance: Instance, objects: Collection[tuple[str, str]]) -> None:
-    own, *needed = objects
-    if not removal.delete(*own):
+def _remove_agent(removal: Removal, instance: Instance, objects: Collection[tuple[str, str]]) -> None:
+    """Delete an observer's or janitor's `objects`, each a (kind, name), of which the first is its workload.
+
+    If the account may not delete the workload, stop its pods instead.
+    """
+    workload, *dependencies = objects
+    if not removal.delete(*workload):
         if instance.name in (OLD_OBSERVER, OLD_JANITOR):  # its release would not start it again
             return
         if instance.pods():
-            removal.removed(f"the pods of {_title(instance)}")
+            removal.removed(f"the pods of {_display_name(instance)}")
         if not removal.dry_run:
             instance.stop()
-    for kind, name in needed:
+    for kind, name in dependencies:
         removal.delete(kind, name)
 
 
-def _title(instance: Instance) -> str:
+def _display_name(instance: Instance) -> str:
+    """Return `Kind namespace/name` of an observer or janitor."""
     return f"{kind_of(instance.kind).name} {NAMESPACE}/{instance.name}"

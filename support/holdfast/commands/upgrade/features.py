@@ -1,4 +1,4 @@
-"""Rewrites the sentences and tags of a feature that have an exact successor, and names the others."""
+"""Rewrites a feature's outdated steps and tags, and reports those that have no exact replacement."""
 
 from __future__ import annotations
 
@@ -13,11 +13,14 @@ from holdfast.base.feature_settings import configured_language
 from holdfast.base.releases import table
 from holdfast.runner.reading.spelling import respelt
 
-_CELL = re.compile(r"(?<!\\)\|")
+_CELL_SEPARATOR = re.compile(r"(?<!\\)\|")
 
 
 def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
-    """Changes only the lines of steps, tags and examples that behave's parser finds."""
+    """Update a feature's outdated steps, tags and examples in `lines`, in place.
+
+    Yield remarks as (line number, message, whether the user must act).
+    """
     try:
         feature = read(file, configured_language())
     except Unreadable as error:
@@ -26,66 +29,81 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
     if feature is None:
         return
     containers = [feature, *feature.rules]
-    holders = [*containers, *(item for one in containers for item in (one.background, *one.scenarios) if item)]
-    for holder in sorted(holders, key=lambda one: one.line):
-        examples = getattr(holder, "examples", [])
-        for tag in (tag for one in (holder, *examples) for tag in getattr(one, "tags", ())):
+    holders = list(containers)
+    for container in containers:
+        holders.extend(item for item in (container.background, *container.scenarios) if item)
+    for holder in sorted(holders, key=lambda item: item.line):
+        tags = list(getattr(holder, "tags", ()))
+        rows: list[Any] = []
+        for examples in getattr(holder, "examples", []):
+            tags.extend(getattr(examples, "tags", ()))
+            rows.extend(examples.table or ())
+        for tag in tags:
             for old in set(re.findall(r"@([^\s@]+)", lines[tag.line - 1])) & set(table("tags")):
                 pattern = rf"@{re.escape(old)}(?![^\s@])"
                 lines[tag.line - 1] = re.sub(pattern, f"@{table('tags')[old]}", lines[tag.line - 1])
-            if why := table("retired_tags").get(tag):
-                yield tag.line, f"@{tag} has no effect any more: {why}.", False
-        rows = [row for one in examples if one.table for row in one.table]
+            if reason := table("retired_tags").get(tag):
+                yield tag.line, f"@{tag} has no effect any more: {reason}.", False
         for step in getattr(holder, "steps", ()):
-            if not _rewritten(step, rows, lines, "And" if feature.language == "en" else step.keyword):
-                yield from _nearest(step)
+            if not _rewrite_step(step, rows, lines, "And" if feature.language == "en" else step.keyword):
+                yield from _suggest_steps(step)
 
 
-def _rewritten(step: Any, rows: list[Any], lines: list[str], conjunction: str) -> bool:
-    """Whether it had a successor. Where a gap is a column of the examples, the cells get today's words."""
-    for gaps, successors in _matches("sentences", step.name):
+def _rewrite_step(step: Any, rows: list[Any], lines: list[str], conjunction: str) -> bool:
+    """Replace an outdated step in `lines`, and return whether it has an exact replacement.
+
+    If a parameter comes from the Examples `rows`, their cells are updated too.
+    """
+    for values, successors in _matches("sentences", step.name):
         cells: list[tuple[Any, int, str | None]] = []
-        for gap in gaps.keys() & table("words").keys():
-            if column := re.fullmatch("<(.+)>", gaps[gap]):
-                places = [(row, row.headings.index(column[1])) for row in rows if column[1] in row.headings]
-                cells += [(row, index, _word(gap, row.cells[index])) for row, index in places]
+        for placeholder in values.keys() & table("words").keys():
+            if column := re.fullmatch("<(.+)>", values[placeholder]):
+                positions = [(row, row.headings.index(column[1])) for row in rows if column[1] in row.headings]
+                cells += [(row, index, _current_value(placeholder, row.cells[index])) for row, index in positions]
             else:
-                gaps[gap] = _word(gap, gaps[gap])
-        if None in (*gaps.values(), *(word for _, _, word in cells)):
+                values[placeholder] = _current_value(placeholder, values[placeholder])
+        if None in (*values.values(), *(word for _, _, word in cells)):
             continue
         for row, index, word in cells:
-            written = _CELL.split(lines[row.line - 1])
+            written = _CELL_SEPARATOR.split(lines[row.line - 1])
             if written[index + 1].strip() == row.cells[index]:  # else another step has done it
                 written[index + 1] = written[index + 1].replace(row.cells[index], str(word))
             lines[row.line - 1] = "|".join(written)
         line = lines[step.line - 1]
         indent, end = line[: -len(line.lstrip())], line[len(line.rstrip("\r\n")) :]
-        joint = (end or "\n") + f"{indent}{conjunction} "
-        lines[step.line - 1] = f"{indent}{step.keyword} {joint.join(one.format(**gaps) for one in successors)}{end}"
+        separator = (end or "\n") + f"{indent}{conjunction} "
+        lines[step.line - 1] = (
+            f"{indent}{step.keyword} {separator.join(text.format(**values) for text in successors)}{end}"
+        )
         return True
     return False
 
 
-def _nearest(step: Any) -> Iterator[tuple[int, str, bool]]:
-    for gaps, (why, *nearest) in _matches("nearest", step.name):
-        today = "".join(f"\n    {one.format(**gaps)}" for one in nearest)
-        yield step.line, f"no exact successor: {step.name}\n  Today {why}.{today and ' Nearest:'}{today}", True
+def _suggest_steps(step: Any) -> Iterator[tuple[int, str, bool]]:
+    """Yield a remark that suggests similar steps, if this step was removed without an exact replacement."""
+    for values, (reason, *nearest) in _matches("nearest", step.name):
+        message = f"no exact replacement: {step.name}\n  In this release, {reason}."
+        if nearest:
+            message += " Closest steps:" + "".join(f"\n    {text.format(**values)}" for text in nearest)
+        yield step.line, message, True
         return
 
 
-def _word(gap: str, old: str) -> str | None:
-    words = table("words")[gap]
-    return str(words.get(old, old)) if old in words or "*" in words else None
+def _current_value(placeholder: str, old: str) -> str | None:
+    """Return the current spelling of a step parameter's old value, or None if it has no replacement."""
+    replacements = table("words")[placeholder]
+    return str(replacements.get(old, old)) if old in replacements or "*" in replacements else None
 
 
-def _matches(name: str, sentence: str) -> Iterator[tuple[dict[str, Any], list[str]]]:
-    """The entries of a table that fit a sentence, with what stands in their gaps."""
-    spellings = (sentence, *respelt(sentence))
-    for old, new in table(name).items():
-        if found := next(filter(None, map(_pattern(old).fullmatch, spellings)), None):
-            yield found.groupdict(), new
+def _matches(table_name: str, step_text: str) -> Iterator[tuple[dict[str, Any], list[str]]]:
+    """Yield the placeholder values and the replacement of each entry in an upgrade table that matches the step."""
+    spellings = (step_text, *respelt(step_text))
+    for old, new in table(table_name).items():
+        if match := next(filter(None, map(_compile_step_pattern(old).fullmatch, spellings)), None):
+            yield match.groupdict(), new
 
 
 @cache
-def _pattern(old: str) -> re.Pattern[str]:
+def _compile_step_pattern(old: str) -> re.Pattern[str]:
+    """Compile a step text with `{placeholders}` into a regular expression with named groups."""
     return re.compile(re.sub(r"\\\{(\w+)\\\}", r'(?P<\1>[^"]+)', re.escape(old)))

@@ -1,4 +1,4 @@
-"""Rewrites imports of moved modules and names to today's, by the table of old names."""
+"""Rewrites imports of modules and names that have moved, as listed in old_names.txt."""
 
 from __future__ import annotations
 
@@ -10,11 +10,14 @@ from pathlib import Path
 from holdfast.base.paths import shipped_dir
 from holdfast.old_names import MODULES, NAMES, exists, module_today, name_today
 
-_TABLE = "holdfast/old_names.txt lists today's names"
+_LOOKUP_HINT = "holdfast/old_names.txt lists the current names"
 
 
 def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
-    """Every name keeps its spelling in the file, so only import statements change."""
+    """Update outdated holdfast imports in `lines`, in place. Aliases keep the rest of the file working unchanged.
+
+    Yield remarks as (line number, message, whether the user must act).
+    """
     if "support" not in (text := "".join(lines)) and "holdfast" not in text:
         return
     try:
@@ -23,51 +26,60 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
         yield getattr(error, "lineno", 1), "not upgraded: it is not valid Python.", True
         return
     used = {(ast.unparse(node.value), node.attr) for node in ast.walk(tree) if isinstance(node, ast.Attribute)}
-    for node in (one for one in ast.walk(tree) if isinstance(one, ast.Import | ast.ImportFrom)):
+    for node in ast.walk(tree):
+        if not isinstance(node, ast.Import | ast.ImportFrom):
+            continue
         module = "." * node.level + f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
         if not any(_has_moved(module + alias.name, file) for alias in node.names):
             continue
         names = {alias.asname or alias.name: module + alias.name for alias in node.names}
-        new = [_statement(old, name, [key for owner, key in used if owner == name]) for name, old in names.items()]
+        new = [_updated_import(old, name, [key for owner, key in used if owner == name]) for name, old in names.items()]
         first, last = node.lineno - 1, node.end_lineno or node.lineno
         old = "".join(lines[first:last])
         plain = "#" not in old and ";" not in old and old.lstrip().startswith(("from", "import")) and "\f" not in text
         if not (plain and all(new)):
-            hint = f"Today: {'; '.join(new)}" if all(new) else _TABLE
+            hint = f"Replace it with: {'; '.join(new)}" if all(new) else _LOOKUP_HINT
             yield node.lineno, f"not rewritten: {ast.unparse(node)}\n  {hint}.", True
             continue
         end = "\r\n" if "\r\n" in text else "\n"
-        lines[first:last] = ["".join(f"{old[: node.col_offset]}{one}{end}" for one in new), *[""] * (last - first - 1)]
+        indent = old[: node.col_offset]
+        replacement = "".join(f"{indent}{statement}{end}" for statement in new)
+        lines[first:last] = [replacement] + [""] * (last - first - 1)  # later lines keep their indexes
 
 
 def _has_moved(dotted: str, file: Path) -> bool:
-    """Whether this is an old name of holdfast's. A team may have a package `support` of its own."""
+    """Return whether a dotted name that `file` imports is an old holdfast name, and not in a team's own `support`."""
     top, inner, *_ = [*dotted.split("."), ""]
     if top != "support":
         module, _, name = dotted.rpartition(".")
         return module_today(dotted) != dotted or name in NAMES.get(module, ())
-    homes = (folder / top for folder in file.parents if folder != shipped_dir())
-    theirs = any((home / f"{inner}.py").exists() or (home / inner / "__init__.py").exists() for home in homes)
-    return not theirs and f"{top}.{inner}" in MODULES
+    packages = (folder / top for folder in file.parents if folder != shipped_dir())
+    is_users_module = any(
+        (package / f"{inner}.py").exists() or (package / inner / "__init__.py").exists() for package in packages
+    )
+    return not is_users_module and f"{top}.{inner}" in MODULES
 
 
-def _statement(old: str, local: str, attributes: Collection[str]) -> str:
-    """Returns today's statement that binds `local` to what had this dotted name.
+def _updated_import(old: str, local: str, attributes: Collection[str]) -> str:
+    """Return an import statement that binds `local` to the object that used to have the dotted name `old`.
 
-    It is empty when there is none, or when one of the attributes that are read from it has another name today.
+    Return "" if that object is gone, or if one of the `attributes` that the file reads from it was renamed.
     """
     module, _, name = old.rpartition(".")
-    if _is_module(today := module_today(old)):
-        home, _, name = today.rpartition(".")
-        fits = all(name_today(old, key) == (today, key) and hasattr(import_module(today), key) for key in attributes)
-    elif fits := _is_module(home := module_today(module)):
-        home, name = name_today(module, name)
-        fits = name == "*" or (_is_module(home) and hasattr(import_module(home), name))
-    if not (fits and home and "." not in local):
+    if _is_holdfast_module(current := module_today(old)):
+        parent, _, name = current.rpartition(".")
+        fits = all(
+            name_today(old, key) == (current, key) and hasattr(import_module(current), key) for key in attributes
+        )
+    elif fits := _is_holdfast_module(parent := module_today(module)):
+        parent, name = name_today(module, name)
+        fits = name == "*" or (_is_holdfast_module(parent) and hasattr(import_module(parent), name))
+    if not (fits and parent and "." not in local):
         return ""
-    return f"from {home} import {name}{f' as {local}' if local != name else ''}"
+    alias = f" as {local}" if local != name else ""
+    return f"from {parent} import {name}{alias}"
 
 
-def _is_module(name: str) -> bool:
-    """Whether it is a module of the wheel. Nothing of the user's is imported to find out."""
+def _is_holdfast_module(name: str) -> bool:
+    """Return whether a module ships with holdfast, without importing any of the user's code."""
     return name.partition(".")[0] in ("holdfast", "holdfast_lab", "holdfast_examples") and exists(name)

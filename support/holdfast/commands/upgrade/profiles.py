@@ -14,12 +14,17 @@ from holdfast.profiles.files import read
 
 
 def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
-    """Nearly every key moves, so the lines that have a comment are kept together at the top."""
+    """Convert a profile from format 1 in `lines`, in place. Nearly every key moves, so comments are gathered at the
+    top.
+
+    Yield remarks as (line number, message, whether the user must act).
+    """
     text = "".join(lines)
     try:
         document = read(file)
-    except Unreadable as error:  # most YAML files are no profiles
-        yield from [(1, f"not upgraded: {error}.", True)] if re.search(r"^kube\s*:", text, re.MULTILINE) else []
+    except Unreadable as error:
+        if re.search(r"^kube\s*:", text, re.MULTILINE):  # most YAML files are not profiles
+            yield 1, f"not upgraded: {error}.", True
         return
     if not format1.is_format1(document.body):
         return

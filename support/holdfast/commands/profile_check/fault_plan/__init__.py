@@ -1,1 +1,1 @@
-"""Whom the steps of a run hit: listed by `holdfast profile check`, and enforced when a fault is injected."""
+"""Predicts each fault's targets and mechanism for `holdfast profile check`. Start with `listing.py`."""

@@ -20,61 +20,77 @@ from holdfast.scenario.platform.workloads import Pod
 
 
 class Admission:
-    """The first pod of a workload stands for all. Everything raises NotAdmitted; without `dry`, nothing is asked."""
+    """Checks with server-side dry runs whether admission control would deny a fault.
 
-    def __init__(self, system: Installation, dry: DryRuns | None) -> None:
-        self._system, self._dry = system, dry
+    Each check raises NotAdmitted for a denial, and does nothing if `dry_runs` is None. Only the first pod of a workload
+    is checked.
+    """
+
+    def __init__(self, system: Installation, dry_runs: DryRuns | None) -> None:
+        self._system, self._dry_runs = system, dry_runs
 
     def of(self, hit: Hit, name: str, *, by_agent: bool) -> None:
-        """What is needed whichever mechanism a workload chooses. `name` is empty for a node, a zone or calls."""
-        if (dry := self._dry) is None:
-            return
-        with contextlib.suppress(ApiError, Unknown):  # the run will meet that, too
-            if hit.means is means.LOAD:
-                dry.load()
-            elif pod := self._pod(*([name] if name else hit.entries)):
-                if by_agent:
-                    dry.node_agent(pod.node)
-                else:
-                    self._by_api(dry, hit, name, pod)
+        """Dry-run the API requests that a planned fault always needs, whichever mechanism injects it.
 
-    def _by_api(self, dry: DryRuns, hit: Hit, name: str, pod: Pod) -> None:
+        `name` is the targeted workload. It is empty if the target is a node, a zone or outgoing calls.
+        """
+        if (dry_runs := self._dry_runs) is None:
+            return
+        with contextlib.suppress(ApiError, Unknown):  # a run will report the same error
+            if hit.means is means.LOAD:
+                dry_runs.load()
+            elif pod := self._first_scheduled_pod(*([name] if name else hit.entries)):
+                if by_agent:
+                    dry_runs.node_agent(pod.node)
+                else:
+                    self._check_api_request(dry_runs, hit, name, pod)
+
+    def _check_api_request(self, dry_runs: DryRuns, hit: Hit, name: str, pod: Pod) -> None:
+        """Dry-run the API request that injects the planned fault, such as a deletion or an eviction."""
         if hit.means in (means.DELETE, means.KILL):
-            dry.deletion(pod.name)
+            dry_runs.deletion(pod.name)
         elif hit.means is means.EVICT:
-            dry.eviction(pod.name)
+            dry_runs.eviction(pod.name)
         elif hit.means is means.DRAIN and not why_no_drain(self._system.cluster, self._system.profile):
-            dry.drain(pod.node, pod.name)
+            dry_runs.drain(pod.node, pod.name)
         elif hit.means is means.PARTITION:
-            dry.policies()
+            dry_runs.policies()
         elif hit.means is means.RELEASE:
-            dry.release(*self._object(name), rollout.patch_for(self._system, hit.defect))
+            dry_runs.release(*self._kind_and_name(name), rollout.patch_for(self._system, hit.defect))
         elif hit.means is means.SCALE_DOWN:
-            dry.size(*self._object(name), lambda _: 0)
+            dry_runs.size(*self._kind_and_name(name), lambda _: 0)
         elif hit.means is means.RESIZE:
-            dry.size(*self._object(name), lambda now: now + 1, "scale")
+            dry_runs.size(*self._kind_and_name(name), lambda replicas: replicas + 1, "scale")
 
     def of_fault(self, fault: Fault, name: str) -> None:
-        """One that a workload has chosen."""
-        if self._dry and isinstance(fault, ScaledDown):
-            self._dry.size(fault.workload, fault.name, lambda _: fault.left)
-        elif self._dry and isinstance(fault, AgentFault) and (pod := self._pod(name)):
-            self._dry.node_agent(pod.node)
+        """Dry-run the scale-down or the node agent's pod, if `fault` needs one for the workload `name`."""
+        if self._dry_runs and isinstance(fault, ScaledDown):
+            self._dry_runs.size(fault.workload, fault.name, lambda _: fault.left)
+        elif self._dry_runs and isinstance(fault, AgentFault) and (pod := self._first_scheduled_pod(name)):
+            self._dry_runs.node_agent(pod.node)
 
     def ephemeral(self, place: Place) -> None:
-        if self._dry:
-            self._dry.ephemeral(place)
+        """Dry-run adding an ephemeral container that targets the container `place`."""
+        if self._dry_runs:
+            self._dry_runs.ephemeral(place)
 
     def ephemeral_in(self, name: str) -> None:
+        """Dry-run adding an ephemeral container to the first pod of the workload `name`."""
         with contextlib.suppress(ApiError):
-            if pod := self._pod(name):
+            if pod := self._first_scheduled_pod(name):
                 self.ephemeral(Place(self._system.namespace, pod.name, self._system.profile.entry(name).container))
 
-    def _object(self, name: str) -> tuple[str, str]:
+    def _kind_and_name(self, name: str) -> tuple[str, str]:
+        """Return a workload's plural kind and object name. Raises Unknown if another controller manages it."""
         entry = self._system.profile.entry(name)
         if entry.owner or entry.operated:
-            raise Unknown("holdfast does not change it")
+            raise Unknown("holdfast does not modify a workload that another controller manages")
         return f"{entry.kind.lower()}s", entry.name
 
-    def _pod(self, *names: str) -> Pod | None:
-        return next((pod for name in names for pod in self._system.parts.pods(name) if pod.node), None)
+    def _first_scheduled_pod(self, *names: str) -> Pod | None:
+        """Return the first pod of these workloads that has a node, or None."""
+        for name in names:
+            for pod in self._system.parts.pods(name):
+                if pod.node:
+                    return pod
+        return None

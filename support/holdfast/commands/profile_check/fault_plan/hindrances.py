@@ -1,4 +1,7 @@
-"""The findings that keep a listed fault from being injected. In doubt none is named: the list must not promise less."""
+"""Predicts which findings would keep a run from injecting a fault.
+
+When in doubt, a fault is listed as injected, because the list must never understate what a run does.
+"""
 
 from __future__ import annotations
 
@@ -12,30 +15,40 @@ from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.world import World
 
 DELETING = (means.KILL, means.DELETE, means.SCALE_DOWN)
-_CUTTING = (means.DROP, means.PARTITION, means.CUT_NODE)
-_SILENCING = (means.FREEZE, means.FREEZE_MANAGER, means.DELAY, *_CUTTING)
-_ENDING = (means.CRASH, *DELETING)
-_AT_PRIMARY = (*_ENDING, *_SILENCING, means.FILL, means.POWER, means.DRAIN, means.SWITCHOVER)
-_PRIMARY = (Whom.PRIMARY, Whom.SUCCESSOR, Whom.NODE_OF_PRIMARY, Whom.NODE_OF_MEMBER)
+_NETWORK_CUTS = (means.DROP, means.PARTITION, means.CUT_NODE)
+_MAKES_UNRESPONSIVE = (means.FREEZE, means.FREEZE_MANAGER, means.DELAY, *_NETWORK_CUTS)
+_TERMINATING = (means.CRASH, *DELETING)
+_GUARDED_ON_PRIMARY = (*_TERMINATING, *_MAKES_UNRESPONSIVE, means.FILL, means.POWER, means.DRAIN, means.SWITCHOVER)
+_PRIMARY_TARGETS = (Whom.PRIMARY, Whom.SUCCESSOR, Whom.NODE_OF_PRIMARY, Whom.NODE_OF_MEMBER)
 
 
 def hindering(world: World, findings: Mapping[str, Sequence[Finding]], hit: Hit, promises: Collection[str]) -> set[str]:
-    """The codes of those that stop this hit in scenarios of these promises. `findings`: by the profile's entries."""
-    seen, profile = world.installation.profile, world.suite.profile
-    if codes := _protecting_applications(world, findings, hit):
+    """Return the codes of the findings that block a planned fault in the scenarios of these promises.
+
+    `findings` is keyed by profile entry.
+    """
+    scenario_profile, profile = world.installation.profile, world.suite.profile
+    if codes := _blocking_application_findings(world, findings, hit):
         return codes
-    entry = seen.stores.get(hit.entries[0]) if hit.entries and not hit.only else None
+    entry = scenario_profile.stores.get(hit.entries[0]) if hit.entries and not hit.only else None
     if entry is None or not {*hit.entries[1:]} <= entry.companions(hit.entries[0]).keys():
         return set()
-    own = [one for name, store in profile.stores.items() if store == entry for one in findings.get(name, ())]
-    stops = stopped_by(own, data_loss=bool(profile.allow.data_loss))
-    return {one.rule.code for one in own if one.rule.stops in stops and _stops(one, hit, entry, promises)}
+    store_findings: list[Finding] = []
+    for name, store in profile.stores.items():
+        if store == entry:
+            store_findings.extend(findings.get(name, ()))
+    stops = stopped_by(store_findings, data_loss=bool(profile.allow.data_loss))
+    return {
+        finding.rule.code
+        for finding in store_findings
+        if finding.rule.stops in stops and _blocks_fault(finding, hit, entry, promises)
+    }
 
 
-def _protecting_applications(world: World, findings: Mapping[str, Sequence[Finding]], hit: Hit) -> set[str]:
-    """Return the codes of the findings about an application's data that stop this hit.
+def _blocking_application_findings(world: World, findings: Mapping[str, Sequence[Finding]], hit: Hit) -> set[str]:
+    """Return the codes of the findings that block a planned fault because an application would lose data.
 
-    A step takes its workloads in turn, so only a finding of the first is sure to stop all of it.
+    A step disrupts its workloads one after another, so only a finding of the first is sure to block the whole step.
     """
     profile, names = world.installation.profile, list(hit.entries)
     if hit.means is means.LOAD and profile.web:  # after a load spike, an autoscaler may remove any pod
@@ -54,6 +67,7 @@ def _protecting_applications(world: World, findings: Mapping[str, Sequence[Findi
 
 
 def _replaces_pod(world: World, hit: Hit, name: str) -> bool:
+    """Return whether the planned fault replaces a pod of the workload `name`."""
     if hit.means is means.LOAD:
         return True
     if hit.whom is Whom.NODE and not any(name in site.workloads for site in world.installation.profile.web.values()):
@@ -62,6 +76,7 @@ def _replaces_pod(world: World, hit: Hit, name: str) -> bool:
 
 
 def _restarts_container(world: World, hit: Hit, name: str) -> bool:
+    """Return whether the planned fault restarts a container, by a crash or by failing its liveness probe."""
     if hit.means is not means.FREEZE:
         return hit.means is means.CRASH
     for pod in world.installation.parts.bodies(name):
@@ -70,22 +85,25 @@ def _restarts_container(world: World, hit: Hit, name: str) -> bool:
     return False
 
 
-def _stops(finding: Finding, hit: Hit, entry: StoreSection, promises: Collection[str]) -> bool:
+def _blocks_fault(finding: Finding, hit: Hit, entry: StoreSection, promises: Collection[str]) -> bool:
+    """Return whether a store's finding makes the planned fault too unsafe to inject."""
     stop = finding.rule.stops
     if stop is Stops.PRIMARY or (stop is Stops.FAULTS and entry.failover):
-        return _is_guarded(hit, entry)
-    if stop is Stops.PARTITION:  # a hit does not tell from whom it cuts a member off
-        return hit.means in _CUTTING and any(one in promises for one in finding.promises)
-    alone = not entry.failover and (hit.whom is Whom.PRIMARY or entry.least == 1)
-    return stop is Stops.OUTAGE and hit.means in DELETING and (hit.whom is Whom.ALL or alone)
+        return _needs_safe_failover(hit, entry)
+    if stop is Stops.PARTITION:  # a Hit does not say which peers a member is cut off from
+        return hit.means in _NETWORK_CUTS and any(promise in promises for promise in finding.promises)
+    hits_only_writer = not entry.failover and (hit.whom is Whom.PRIMARY or entry.least == 1)
+    return stop is Stops.OUTAGE and hit.means in DELETING and (hit.whom is Whom.ALL or hits_only_writer)
 
 
-def _is_guarded(hit: Hit, entry: StoreSection) -> bool:
-    """Whether it is aimed by role, or is sure to hit a member that takes writes."""
-    if hit.whom in _PRIMARY:
-        return hit.means in _AT_PRIMARY
+def _needs_safe_failover(hit: Hit, entry: StoreSection) -> bool:
+    """Return whether the planned fault targets a store member by its role, or is sure to hit one that
+    accepts writes.
+    """
+    if hit.whom in _PRIMARY_TARGETS:
+        return hit.means in _GUARDED_ON_PRIMARY
     if hit.whom in (Whom.REPLICA, Whom.REPLICAS):
         return hit.means is means.FREEZE
     if hit.whom in (Whom.ALL, Whom.IN_TURN) or (hit.whom is Whom.ONE and (entry.has_no_leader or entry.least == 1)):
-        return hit.means in _ENDING or (hit.means in _SILENCING and bool(entry.failover))
+        return hit.means in _TERMINATING or (hit.means in _MAKES_UNRESPONSIVE and bool(entry.failover))
     return hit.means is means.PROVIDER

@@ -1,4 +1,4 @@
-"""The list of faults in `holdfast profile check`: for each its promises, sentence, duration, mechanism and targets."""
+"""Builds the fault list of `holdfast profile check`: each fault's promises, step, duration, mechanism and targets."""
 
 from __future__ import annotations
 
@@ -39,10 +39,10 @@ from holdfast.scenario.injection.hits import PLACES, Hit, Whom
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import Things, World
 
-_SUBJECTS = 8  # that are listed unless all are asked for: each takes a few commands in its pods
-_WORKLOADS = 16  # of one of them, whose pods are named
-_WITHIN_S = 20.0  # for those that are asked at once
-_WHOLE = "scenarios about the whole profile"
+_MAX_ENTRIES = 8  # stores and websites listed without --full; each needs a few execs in its pods
+_MAX_WORKLOADS = 16  # per store or website
+_BATCH_TIMEOUT_S = 20.0
+_WHOLE_PROFILE = "scenarios about the whole profile"
 _WIDTH = 120  # of the lists of pods
 
 Findings = Mapping[str, Sequence[Finding]]
@@ -54,12 +54,12 @@ class _Plan:
     """The faults of one store or website, or of the scenarios about the whole profile."""
 
     world: World
-    promises: dict[tuple[str, tuple[Hit, ...]], set[str]] = field(default_factory=dict)  # by sentence and its hits
-    undescribed: dict[str, set[str]] = field(default_factory=dict)  # sentence -> promises
-    hits: list[list[Hit]] = field(default_factory=list)  # of each scenario
-    hindered: list[bool] = field(default_factory=list)  # of each scenario: whether findings stop its first fault
-    hindrances: dict[tuple[str, tuple[Hit, ...]], set[str]] = field(default_factory=dict)  # the codes of these
-    mechanisms: Mechanisms | None = None  # once they were asked for
+    promises: dict[tuple[str, tuple[Hit, ...]], set[str]] = field(default_factory=dict)  # by step text and its hits
+    undeclared: dict[str, set[str]] = field(default_factory=dict)  # step without declared targets -> promises
+    hits: list[list[Hit]] = field(default_factory=list)  # per scenario
+    blocked: list[bool] = field(default_factory=list)  # per scenario: whether findings block its first fault
+    blocking_codes: dict[tuple[str, tuple[Hit, ...]], set[str]] = field(default_factory=dict)  # keyed like `promises`
+    mechanisms: Mechanisms | None = None  # set when the plan is rendered
 
 
 def with_faults(
@@ -70,9 +70,9 @@ def with_faults(
     full: bool = False,
     dry: DryRuns | None = None,
 ) -> Checked:
-    """With the lines that list each fault, and without the scenarios whose faults a run would skip.
+    """Return `checked` with the list of faults added, and with scenarios marked as skipped if their faults would be.
 
-    It changes nothing, and runs none of the workspace's Python.
+    This changes nothing in the cluster, and runs none of the workspace's Python.
     """
     profile, cluster = checked.profile, checked.snapshot
     if profile is None or cluster is None or not checked.breaking:
@@ -81,33 +81,37 @@ def with_faults(
     for subject, scenario in checked.breaking:
         by_entry.setdefault(subject.entry, []).append((subject, scenario))
     entries = sorted(by_entry, key=bool)  # a team's own scenarios are never among those that are left out
-    listed, rest = (entries, []) if full else (entries[:_SUBJECTS], entries[_SUBJECTS:])
-    observing = (lambda: observer) if isinstance(observer, Observer) else _absent
-    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(observing), Lazy(_absent))
+    listed, omitted = (entries, []) if full else (entries[:_MAX_ENTRIES], entries[_MAX_ENTRIES:])
+    get_observer = (lambda: observer) if isinstance(observer, Observer) else _raise_unavailable
+    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(get_observer), Lazy(_raise_unavailable))
     with vocabulary.only(scope_of(profile)):
-        plans = {entry: _plan(suite, entry, by_entry[entry], checked.findings) for entry in listed}
-    lines = ["Faults, with longest duration, mechanism and targets (a run refuses any that reaches further):"]
-    for first in range(0, len(listed), _SUBJECTS):
-        some = listed[first : first + _SUBJECTS]
-        asked = {one: partial(_lines, plans[one], checked.primaries, dry, full=full) for one in some}
-        for entry, told in at_once(asked, _WITHIN_S).items():
-            if isinstance(told, ApiError):
-                lines.append(f"  {entry or _WHOLE}: its faults could not be listed ({told})")
+        plans = {entry: _plan_faults(suite, entry, by_entry[entry], checked.findings) for entry in listed}
+    lines = ["Faults, with longest duration, mechanism and targets (a run rejects any fault that exceeds these):"]
+    for first in range(0, len(listed), _MAX_ENTRIES):
+        batch = listed[first : first + _MAX_ENTRIES]
+        tasks = {entry: partial(_render_plan, plans[entry], checked.primaries, dry, full=full) for entry in batch}
+        for entry, rendered in at_once(tasks, _BATCH_TIMEOUT_S).items():
+            if isinstance(rendered, ApiError):
+                lines.append(f"  {entry or _WHOLE_PROFILE}: its faults could not be listed ({rendered})")
             else:
-                lines += told
-    if rest:
-        lines.append(f"  Those of {len(rest)} more stores and websites: `holdfast profile check --full` lists them.")
-    asked_for = (plan.mechanisms for plan in plans.values() if plan.mechanisms)
-    doubts = dict.fromkeys(doubt for one in asked_for for doubt in one.doubts)
-    denied = {entry: _denials(plan) for entry, plan in plans.items()}
-    hindered = sum(
-        stopped and not why for one in plans for stopped, why in zip(plans[one].hindered, denied[one], strict=True)
-    )
-    denials = {entry: iter(reasons) for entry, reasons in denied.items()}
-    of_faults = (next(denials.get(subject.entry, iter(())), "") for subject, _ in checked.breaking)
-    reasons = [next(of_faults) if tags & step_faults.BREAKING else "" for _, tags in checked.chosen]
-    checked = without(checked, reasons) if any(reasons) else checked
-    spared = set() if rest else _spared_workloads(list(plans.values()))
+                lines += rendered
+    if omitted:
+        lines.append(f"  {len(omitted)} more stores and websites are not shown. Use `holdfast profile check --full`.")
+    doubts: dict[str, None] = {}
+    hindered = 0
+    reasons_by_entry: dict[str, Iterator[str]] = {}
+    for entry, plan in plans.items():
+        if plan.mechanisms:
+            doubts.update(plan.mechanisms.doubts)
+        skip_reasons = _skip_reasons(plan)
+        hindered += sum(blocked and not reason for blocked, reason in zip(plan.blocked, skip_reasons, strict=True))
+        reasons_by_entry[entry] = iter(skip_reasons)
+    # Put the reasons back into the order of the scenarios. Omitted entries and harmless scenarios have none.
+    disruptive_reasons = (next(reasons_by_entry.get(subject.entry, iter(())), "") for subject, _ in checked.breaking)
+    reasons = [next(disruptive_reasons) if tags & step_faults.BREAKING else "" for _, tags in checked.chosen]
+    if any(reasons):
+        checked = without(checked, reasons)
+    spared = set() if omitted else _spared_workloads(list(plans.values()))
     spared_lines = {pods_line(name, entry.name) for name, entry in profile.entries.items() if entry.name in spared}
     stopped_lines = [line for line in checked.hit if line not in spared_lines]
     return replace(checked, hit=stopped_lines, faults=lines, hindered=hindered, open=[*checked.open, *doubts])
@@ -118,7 +122,7 @@ def _spared_workloads(plans: Sequence[_Plan]) -> set[str]:
     skipped: set[str] = set()
     reached: set[str] = set()
     for plan in plans:
-        if plan.undescribed or plan.mechanisms is None:
+        if plan.undeclared or plan.mechanisms is None:
             return set()
         entries = plan.world.installation.profile.entries
         for hits in plan.hits:
@@ -133,35 +137,40 @@ def _spared_workloads(plans: Sequence[_Plan]) -> set[str]:
     return skipped - reached
 
 
-def _denials(plan: _Plan) -> list[str]:
-    """For each scenario, why a run would skip it at its fault, or nothing."""
+def _skip_reasons(plan: _Plan) -> list[str]:
+    """Return, for each scenario of the plan, why a run would skip its fault, or "" if it would not."""
     denied = dict(plan.mechanisms.denied) if plan.mechanisms else {}
     return [next((denied[hit] for hit in hits if hit in denied and not hit.only), "") for hits in plan.hits]
 
 
 def scope_of(profile: Profile) -> vocabulary.Scope:
-    """The words and steps that a run of this profile knows, without those of the workspace."""
+    """Return the steps and parameter values that are available to this profile, except the workspace's own."""
     return vocabulary.with_nouns(vocabulary.Scope([profile], systems_in(profile.promises), folders=profile.promises))
 
 
-def _absent() -> NoReturn:
-    raise Unknown("a list of faults installs nothing and breaks nothing")
+def _raise_unavailable() -> NoReturn:
+    """Raise Unknown. This replaces the observer and the fault injector, which listing faults must not start."""
+    raise Unknown("holdfast cannot install the observer or inject a fault while it only lists faults")
 
 
-def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]], findings: Findings) -> _Plan:
+def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]], findings: Findings) -> _Plan:
+    """Collect the faults that the steps of these scenarios declare for one profile entry, without running them."""
     world = World(suite, "check", entry)
     system = world.installation = installation_for(world)
-    plan, find = _Plan(world), cache(_match)
+    plan, find = _Plan(world), cache(_find_step_match)
     for subject, scenario in scenarios:
         system.stores_meant, world.things = {}, Things()  # what the steps of the last scenario have named
         tags = set(map(str, scenario.effective_tags))
-        promises, harmless = {*promise_ids(tags)} or {str(scenario.location)}, True  # a team's may have none
+        promises = set(promise_ids(tags)) or {str(scenario.location)}  # a team's scenario may have no promise id
+        harmless = True
         plan.hits.append([])
-        stopped: list[bool] = []
-        when = " (only with --tags @nightly)" if "nightly" in tags else ""
-        for step in (one for one in scenario.all_steps if one.step_type != "then"):
-            sentence = worded_for(subject, suite.profile, step.name)
-            match = find(step.step_type, sentence, step.filename)
+        blocked_steps: list[bool] = []
+        suffix = " (only with --tags @nightly)" if "nightly" in tags else ""
+        for step in scenario.all_steps:
+            if step.step_type == "then":
+                continue
+            step_text = worded_for(subject, suite.profile, step.name)
+            match = find(step.step_type, step_text, step.filename)
             if match and not is_disruptive(match.func):
                 continue
             harmless = False
@@ -170,79 +179,105 @@ def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]], fi
             except Unknown:  # the run refuses the step, or injects nothing for it
                 continue
             if hits is None:
-                plan.undescribed.setdefault(sentence + when, set()).update(promises)
-                stopped.append(False)
+                plan.undeclared.setdefault(step_text + suffix, set()).update(promises)
+                blocked_steps.append(False)
             elif hits:
                 plan.hits[-1] += hits
-                plan.promises.setdefault(key := (sentence + when, tuple(hits)), set()).update(promises)
+                key = (step_text + suffix, tuple(hits))
+                plan.promises.setdefault(key, set()).update(promises)
                 codes = [hindering(world, findings, hit, promises) for hit in hits]
-                plan.hindrances.setdefault(key, set(codes[0])).intersection_update(*codes)
-                stopped.append(all(codes))
-        plan.hindered.append(bool(stopped) and stopped[0])
-        if harmless and _may_break(scenario, subject, world, find):  # its tag says so
-            plan.undescribed.setdefault(f"Scenario: {scenario.name}{when}", set()).update(promises)
+                plan.blocking_codes.setdefault(key, set(codes[0])).intersection_update(*codes)
+                blocked_steps.append(all(codes))
+        plan.blocked.append(bool(blocked_steps) and blocked_steps[0])
+        if harmless and _has_undeclared_step(scenario, subject, world, find):  # it is tagged as disruptive
+            plan.undeclared.setdefault(f"Scenario: {scenario.name}{suffix}", set()).update(promises)
     return plan
 
 
-def _may_break(scenario: Any, subject: Subject, world: World, find: Callable[[str, str, str], Any]) -> bool:
-    """Whether a scenario without a disruptive Given or When has a step that is not known to inject nothing."""
+def _has_undeclared_step(scenario: Any, subject: Subject, world: World, find: Callable[[str, str, str], Any]) -> bool:
+    """Return whether any step of the scenario does not declare its faults, and so might inject one."""
     worded = partial(worded_for, subject, world.suite.profile)
     matches = (find(step.step_type, worded(step.name), step.filename) for step in scenario.all_steps)
     return any(step_faults.located(match, world) is None for match in matches)
 
 
-def _match(kind: str, sentence: str, file: str) -> Any:
-    """Of a shipped step or one of a system; None for a workspace's own."""
-    steps = (SimpleNamespace(step_type=kind, name=one, filename=file) for one in (sentence, *respelt(sentence)))
+def _find_step_match(kind: str, step_text: str, file: str) -> Any:
+    """Return behave's match for a step, or None if neither holdfast nor an example system defines it."""
+    steps = (
+        SimpleNamespace(step_type=kind, name=spelling, filename=file) for spelling in (step_text, *respelt(step_text))
+    )
     return next(filter(None, map(registry.find_match, steps)), None)
 
 
-def _lines(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None, *, full: bool) -> list[str]:
+def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None, *, full: bool) -> list[str]:
+    """Return the printed lines for one store or website: its pods, then a table of faults under each step."""
     system, platform = plan.world.installation, plan.world.suite.platform
-    if system.subject in primaries:  # its scenarios call it by its noun
+    if system.subject in primaries:  # within a scenario, the store has a generic name such as "database"
         primaries = dict.fromkeys(system.profile.stores, primaries[system.subject])
     targets = Targets(system, primaries, full=full)
     places = NodeTargets(plan.world, targets)
     plan.mechanisms = Mechanisms(system, dry, installation_for(World(plan.world.suite, "check", "")))
-    rows_of = partial(_rows, targets, places, plan.mechanisms)
+    rows_of = partial(_table_rows, targets, places, plan.mechanisms)
     # Two entries may share their pods, as a sidecar does.
-    rows = {key: dict.fromkeys(row for hit in key[1] for row in rows_of(hit)) for key in plan.promises}
-    first, second = (max((len(row[n]) for some in rows.values() for row in some), default=0) for n in range(2))
-    lines = [f"  {system.subject or _WHOLE}, in the namespace {system.namespace}"]
-    for line in _pods(plan, targets, places):
+    rows: dict[tuple[str, tuple[Hit, ...]], dict[Row, None]] = {}
+    duration_width = mechanism_width = 0
+    for key in plan.promises:
+        rows[key] = {}
+        for hit in key[1]:
+            rows[key].update(dict.fromkeys(rows_of(hit)))
+        for duration, mechanism, _ in rows[key]:
+            duration_width = max(duration_width, len(duration))
+            mechanism_width = max(mechanism_width, len(mechanism))
+    lines = [f"  {system.subject or _WHOLE_PROFILE}, in the namespace {system.namespace}"]
+    for line in _pod_lines(plan, targets, places):
         lines += textwrap.wrap(line, _WIDTH, initial_indent=" " * 4, subsequent_indent=" " * 8, break_on_hyphens=False)
     for key, promises in plan.promises.items():
-        lines.append(f"    {_titled(key[0], promises)}")
-        lines += [f"        {long:<{first}}  {how:<{second}}  {whom}" for long, how, whom in rows[key]]
-        if codes := sorted(plan.hindrances[key]):
+        lines.append(f"    {_with_promise_ids(key[0], promises)}")
+        for duration, mechanism, target in rows[key]:
+            lines.append(f"        {duration:<{duration_width}}  {mechanism:<{mechanism_width}}  {target}")
+        if codes := sorted(plan.blocking_codes[key]):
             lines.append(f"        not injected, because of {' '.join(f'[{code}]' for code in codes)}")
-    if plan.undescribed:
+    if plan.undeclared:
         nodes = "" if system.profile.lacks.destructive or not platform.node_faults else ", any node"
-        lines.append(f"    Not described; the guards allow any pod of the profile{nodes}, for up to {LONGEST_S:g} s:")
-        lines += [f"        {_titled(*one)}" for one in plan.undescribed.items()]
+        lines.append(
+            f"    No declared targets; these may hit any pod of the profile{nodes}, for up to {LONGEST_S:g} s:"
+        )
+        lines += [
+            f"        {_with_promise_ids(step_text, promises)}" for step_text, promises in plan.undeclared.items()
+        ]
     return lines
 
 
-def _pods(plan: _Plan, targets: Targets, places: NodeTargets) -> list[str]:
-    """Those of each workload, node and zone that may be hit."""
-    hits = [hit for _, some in plan.promises for hit in some]
-    named = [name for hit in hits if hit.whom not in (*PLACES, Whom.OTHER) for name in hit.entries]
-    names = list(dict.fromkeys([*named, *(plan.world.installation.profile.entries if plan.undescribed else ())]))
-    listed = names if targets.full else names[:_WORKLOADS]
+def _pod_lines(plan: _Plan, targets: Targets, places: NodeTargets) -> list[str]:
+    """Return lines that list the pods of each workload, node and zone that the plan's faults may hit."""
+    hits: list[Hit] = []
+    for _, step_hits in plan.promises:
+        hits.extend(step_hits)
+    names: list[str] = []
+    for hit in hits:
+        if hit.whom not in (*PLACES, Whom.OTHER):
+            names.extend(hit.entries)
+    if plan.undeclared:
+        names.extend(plan.world.installation.profile.entries)
+    names = list(dict.fromkeys(names))
+    listed = names if targets.full else names[:_MAX_WORKLOADS]
     rest = [f"pods of {len(names) - len(listed)} more workloads (--full names them)"] if listed != names else []
     return [*dict.fromkeys(map(targets.with_nodes, listed)), *rest, *places.with_pods(hits), *places.in_answer(hits)]
 
 
-def _titled(sentence: str, promises: set[str]) -> str:
-    return f"{' '.join(sorted(promises))}: {sentence}"
+def _with_promise_ids(step_text: str, promises: set[str]) -> str:
+    """Return the step's text, prefixed with the sorted promise ids."""
+    return f"{' '.join(sorted(promises))}: {step_text}"
 
 
-def _rows(targets: Targets, places: NodeTargets, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
-    long, only = f"{hit.seconds:g} s" if hit.seconds else "once", f"only if {hit.only}: " if hit.only else ""
+def _table_rows(targets: Targets, places: NodeTargets, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
+    """Yield a row (duration, mechanism, targets) for each target of a planned fault."""
+    duration = f"{hit.seconds:g} s" if hit.seconds else "once"
+    condition = f"only if {hit.only}: " if hit.only else ""
     if hit.whom in PLACES:
-        yield long, mechanisms.of(hit, ""), places.of(hit)
+        yield duration, mechanisms.of(hit, ""), places.of(hit)
     elif hit.whom is Whom.OTHER:
-        yield long, mechanisms.of(hit, ""), hit.target
+        yield duration, mechanisms.of(hit, ""), hit.target
     else:
         for name in hit.entries[:1] if hit.means is means.SWITCHOVER else hit.entries:
-            yield long, mechanisms.of(hit, name), only + targets.among(hit, name)
+            yield duration, mechanisms.of(hit, name), condition + targets.among(hit, name)

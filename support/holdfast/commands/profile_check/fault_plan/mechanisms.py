@@ -1,4 +1,4 @@
-"""By which mechanism a fault would be injected with this profile, account and image. It changes nothing."""
+"""Predicts how each fault would be injected with this profile, account and image. This module changes nothing."""
 
 from __future__ import annotations
 
@@ -31,49 +31,52 @@ from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod, Workload
 
 _EXEC, _EPHEMERAL, _SKIPPED = "exec", "ephemeral container", "skipped: "
-_TROUBLE = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)
-_OF_KINDS = {
+_EXPECTED_ERRORS = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)
+_MECHANISM_BY_FAULT_KIND = {
     "containers-frozen": "node agent (ptrace)",
     "processes-frozen": means.FREEZE_PROCESS.mechanism,
     "clients-held": "store command (CLIENT PAUSE)",
     "instances-stopped": "API (scale down by one)",
 }
-_ASKED = (means.CRASH, means.KILL, means.FREEZE, means.STOP_ONE)  # the mechanism depends on the pod
+_POD_DEPENDENT = (means.CRASH, means.KILL, means.FREEZE, means.STOP_ONE)  # the mechanism depends on the pod
 
 
 class Mechanisms:
-    """Asks one ready pod of each workload, and each question once."""
+    """Predicts how faults would be injected, by inspecting one ready pod of each workload. Results are cached."""
 
     def __init__(self, system: Installation, dry: DryRuns | None = None, platform: Installation | None = None) -> None:
-        """`platform` has every entry of the profile, where `system` has only the store that is being tested."""
+        """Set up predictions for `system`, the store or website under test. `platform` covers the whole profile."""
         self._system = system
         self._platform = platform or system
-        self._known: dict[tuple[Means, str], str] = {}
-        self._consents: dict[Consent, bool] = {}
+        self._cache: dict[tuple[Means, str], str] = {}
+        self._opt_ins: dict[Consent, bool] = {}
         self._admission = Admission(system, dry)
         self.denied: dict[Hit, str] = {}  # why a run would skip it
-        self.doubts: dict[str, None] = {}  # denials of a mechanism that may not be needed
+        self.doubts: dict[str, None] = {}  # an ordered set of warnings that only a run can confirm
 
     def of(self, hit: Hit, name: str) -> str:
-        """For one of the hit's workloads."""
+        """Return how a planned fault would be injected into the workload `name`, such as "exec (SIGKILL)".
+
+        If a run would skip the fault, return "skipped: " and the reason.
+        """
         # A kill of all pods is one fault, so a skip spares every workload that it names.
         together = hit.entries if hit.means is means.KILL and hit.whom is Whom.ALL else (name,)
         if any(self._might_not_recover(hit, workload) for workload in together):
             return f"{_SKIPPED}it might not start again"
-        if hit.means is means.SWITCHOVER and not hit.only and self._declines(hit, name):
-            return f"{_SKIPPED}it cannot be asked"
+        if hit.means is means.SWITCHOVER and not hit.only and self._rejects_switchover(hit, name):
+            return f"{_SKIPPED}no switchover possible"
         try:
-            self._admission.of(hit, name, by_agent=hit.means.consent is NODE_AGENT and self._has(NODE_AGENT))
-            return self._of(hit, name)
-        except NotAdmitted as why:
-            self.denied.setdefault(hit, str(why))
+            self._admission.of(hit, name, by_agent=hit.means.consent is NODE_AGENT and self._has_opt_in(NODE_AGENT))
+            return self._find_mechanism(hit, name)
+        except NotAdmitted as reason:
+            self.denied.setdefault(hit, str(reason))
             return f"{_SKIPPED}not admitted"
 
     def _might_not_recover(self, hit: Hit, name: str) -> bool:
-        """Whether a run would skip the hit because a store might need a person afterwards."""
+        """Return whether a run would skip the planned fault because a store might need manual recovery afterwards."""
         try:
             skip = predict_skip(self._system, self._platform, hit, name)
-        except _TROUBLE:  # a run finds it out
+        except _EXPECTED_ERRORS:  # a run finds it out
             return False
         if skip is None:
             return False
@@ -84,106 +87,125 @@ class Mechanisms:
         self.denied.setdefault(hit, skip.reason)
         return True
 
-    def _declines(self, hit: Hit, name: str) -> bool:
+    def _rejects_switchover(self, hit: Hit, name: str) -> bool:
         """Return whether the store itself would make a run skip its switchover."""
         try:
             if name in self._system.profile.stores:
                 store = self._system.the(StoreWorkload, name)
                 if isinstance(store, GuardsSwitchover):
                     store.demand_switchable()
-        except Skipped as why:
-            self.denied.setdefault(hit, str(why))
+        except Skipped as reason:
+            self.denied.setdefault(hit, str(reason))
             return True
-        except _TROUBLE:  # a run finds it out
+        except _EXPECTED_ERRORS:  # a run finds it out
             pass
         return False
 
-    def _of(self, hit: Hit, name: str) -> str:
-        if hit.means.consent and not self._has(hit.means.consent):
+    def _find_mechanism(self, hit: Hit, name: str) -> str:
+        """Return the label of the mechanism that the profile's opt-ins and the workload's pods allow for a fault."""
+        if hit.means.consent and not self._has_opt_in(hit.means.consent):
             return hit.means.otherwise or hit.means.consent.skipped
         if hit.means is means.PROVIDER:
-            return self._by_provider(hit.entries[0])
+            return self._provider_mechanism(hit.entries[0])
         if hit.means is means.SWITCHOVER:
-            return _switchover(self._system.profile.entry(name))
-        if hit.means not in _ASKED or not name:
+            return _switchover_mechanism(self._system.profile.entry(name))
+        if hit.means not in _POD_DEPENDENT or not name:
             return hit.means.mechanism
-        if (hit.means, name) not in self._known:
-            self._known[hit.means, name] = self._ask(hit.means, name)
-        if (how := self._known[hit.means, name]).startswith(_SKIPPED) and not hit.entries[1:]:
-            self.denied.setdefault(hit, how.removeprefix(_SKIPPED))
-        return how
+        if (hit.means, name) not in self._cache:
+            self._cache[hit.means, name] = self._inspect_pod(hit.means, name)
+        if (mechanism := self._cache[hit.means, name]).startswith(_SKIPPED) and not hit.entries[1:]:
+            self.denied.setdefault(hit, mechanism.removeprefix(_SKIPPED))
+        return mechanism
 
-    def _by_provider(self, name: str) -> str:
+    def _provider_mechanism(self, name: str) -> str:
+        """Return the mechanism label for a failover by the store's provider, or "skipped: " and the reason."""
         profile = self._system.profile
         entry = profile.stores[name]
-        if why := opt_in.why_store_cannot_fail_over(profile, entry):
-            return f"{_SKIPPED}{why}"
+        if reason := opt_in.why_store_cannot_fail_over(profile, entry):
+            return f"{_SKIPPED}{reason}"
         self.doubts[opt_in.warning(entry)] = None
         return means.PROVIDER.mechanism
 
-    def _ask(self, by: Means, name: str) -> str:
-        questions: Mapping[Means, Callable[[Workload, Pod], str]] = {
-            means.CRASH: self._crash,
-            means.KILL: self._kill,
+    def _inspect_pod(self, fault_type: Means, name: str) -> str:
+        """Inspect a ready pod of the workload `name`, and return the label of the mechanism that would work there."""
+        inspectors: Mapping[Means, Callable[[Workload, Pod], str]] = {
+            means.CRASH: self._crash_mechanism,
+            means.KILL: self._kill_mechanism,
             # A workload chooses its fault, which does nothing until it is injected.
-            means.FREEZE: lambda workload, pod: self._of_fault(workload.frozen([pod], 1.0), name),
-            means.STOP_ONE: lambda workload, _: self._of_fault(workload.one_stopped(1.0)[0], name),
+            means.FREEZE: lambda workload, pod: self._fault_mechanism(workload.frozen([pod], 1.0), name),
+            means.STOP_ONE: lambda workload, _: self._fault_mechanism(workload.one_stopped(1.0)[0], name),
         }
-        if self._system.profile.lacks.exec and not (by is means.FREEZE and self._has(NODE_AGENT)):
-            return self._untried(by, name)  # each of the questions may run a command
+        if self._system.profile.lacks.exec and not (fault_type is means.FREEZE and self._has_opt_in(NODE_AGENT)):
+            return self._default_mechanism(fault_type, name)  # every inspector may need exec
         try:
             workload = self._system.the(Workload, name)
             pods = workload.ready_pods()
-            return questions[by](workload, pods[0]) if pods else by.mechanism
+            return inspectors[fault_type](workload, pods[0]) if pods else fault_type.mechanism
         except NotAdmitted:
             raise
-        except Skipped as why:
-            return f"{_SKIPPED}{why}"
-        except _TROUBLE:
-            return self._untried(by, name)
+        except Skipped as reason:
+            return f"{_SKIPPED}{reason}"
+        except _EXPECTED_ERRORS:
+            return self._default_mechanism(fault_type, name)
 
-    def _untried(self, by: Means, name: str) -> str:
+    def _default_mechanism(self, fault_type: Means, name: str) -> str:
+        """Return the generic mechanism label, for a workload whose pods could not be inspected.
+
+        Also record a warning if a crash might need an ephemeral container that admission control denies.
+        """
         try:
-            if by in (means.CRASH, means.KILL):
+            if fault_type in (means.CRASH, means.KILL):
                 self._admission.ephemeral_in(name)
-        except NotAdmitted as why:
-            self.doubts[f"A crash of process 1, or in an image without a shell, would be skipped, because {why}."] = (
-                None
-            )
-        return by.mechanism
+        except NotAdmitted as reason:
+            warning = f"A crash of process 1, or in an image without a shell, would be skipped, because {reason}."
+            self.doubts[warning] = None
+        return fault_type.mechanism
 
-    def _of_fault(self, fault: Fault, name: str) -> str:
+    def _fault_mechanism(self, fault: Fault, name: str) -> str:
+        """Return the mechanism label of a fault. Raises NotAdmitted if admission control would deny it."""
         self._admission.of_fault(fault, name)
-        return _OF_KINDS.get(fault.kind, fault.kind)
+        return _MECHANISM_BY_FAULT_KIND.get(fault.kind, fault.kind)
 
-    def _crash(self, workload: Workload, pod: Pod) -> str:
-        return f"{self._sigkill(workload.place(pod), workload.processes)} (SIGKILL)"
+    def _crash_mechanism(self, workload: Workload, pod: Pod) -> str:
+        """Return a label that says how the pod's server process would be sent SIGKILL."""
+        return f"{self._sigkill_mechanism(workload.place(pod), workload.processes)} (SIGKILL)"
 
-    def _kill(self, workload: Workload, pod: Pod) -> str:
+    def _kill_mechanism(self, workload: Workload, pod: Pod) -> str:
+        """Return a label that says how all containers of the pod would be killed before it is deleted."""
         containers = running_containers(self._system.cluster.get("pods", pod.name, self._system.namespace))
-        places = [Place(self._system.namespace, pod.name, one) for one in containers or [workload.entry.container]]
-        ways = {self._sigkill(place, [Processes.CONTAINER]) for place in places}
-        return f"{' and '.join(sorted(ways, reverse=True))} (SIGKILL), API (delete)"
+        places = [
+            Place(self._system.namespace, pod.name, container) for container in containers or [workload.entry.container]
+        ]
+        mechanisms = {self._sigkill_mechanism(place, [Processes.CONTAINER]) for place in places}
+        return f"{' and '.join(sorted(mechanisms, reverse=True))} (SIGKILL), API (delete)"
 
-    def _sigkill(self, place: Place, which: Sequence[Processes]) -> str:
-        if not out_of_reach(self._system.cluster, place, which):
+    def _sigkill_mechanism(self, place: Place, processes: Sequence[Processes]) -> str:
+        """Return "exec" if an exec can kill the processes, and otherwise "ephemeral container".
+
+        Raises Skipped if an ephemeral container is needed but not allowed.
+        """
+        if not out_of_reach(self._system.cluster, place, processes):
             return _EXEC
-        if not self._may_attach:
-            raise Skipped(f"this account may add no {_EPHEMERAL}")
+        if not self._may_add_ephemeral_containers:
+            raise Skipped(f"this account may not add an {_EPHEMERAL}")
         self._admission.ephemeral(place)
         return _EPHEMERAL
 
-    def _has(self, consent: Consent) -> bool:
-        if consent not in self._consents:
-            self._consents[consent] = not consent.why_lacking(self._system.cluster, self._system.profile)
-        return self._consents[consent]
+    def _has_opt_in(self, consent: Consent) -> bool:
+        """Return whether the profile and the cluster allow the faults that need this opt-in."""
+        if consent not in self._opt_ins:
+            self._opt_ins[consent] = not consent.why_lacking(self._system.cluster, self._system.profile)
+        return self._opt_ins[consent]
 
     @cached_property
-    def _may_attach(self) -> bool:
+    def _may_add_ephemeral_containers(self) -> bool:
         return not lacking(self._system.cluster, [right_for(self._system.namespace)])
 
 
-def _switchover(entry: WorkloadSection) -> str:
+def _switchover_mechanism(entry: WorkloadSection) -> str:
+    """Return a label that says who would perform a switchover: an operator, a manager such as Patroni, or
+    the store.
+    """
     if entry.operated:
         return "API (switchover by the operator)"
     managed = isinstance(entry, Server) and entry.manager_port

@@ -8,21 +8,33 @@ from holdfast.kube import Cluster, Json
 from holdfast.kube.workloads import is_finished
 
 IN_ANSWER = (
-    "Others may answer a cordon, in any namespace: CloudNativePG switches over every Cluster whose primary is on the "
-    "node, and Zalando's operator moves every master from it, a lone one with downtime."
+    "Operators in any namespace may react to a cordon: CloudNativePG switches over every Cluster whose primary is on "
+    "the node. Zalando's operator moves every primary off it, with downtime if there is no replica."
 )
-_LEADING = ("primary", "master", "leader")
+_PRIMARY_ROLES = ("primary", "master", "leader")
 
 
-def foreign_primaries(cluster: Cluster, node: str, namespace: str, own: Collection[str]) -> list[str]:
-    """The pods on a node that are labelled as a primary, but for the `own` of this namespace. Raises ApiError."""
+def foreign_primaries(cluster: Cluster, node: str, namespace: str, profile_pods: Collection[str]) -> list[str]:
+    """Return `namespace/name` of each pod on the node that is labelled as a primary. Raises ApiError.
+
+    The `profile_pods` in `namespace` are left out.
+    """
     pods = cluster.list("pods", fields=f"spec.nodeName={node}")
-    leading = [pod["metadata"] for pod in pods if pod["spec"].get("nodeName") == node and _leads(pod)]
-    named = ((one.get("namespace", namespace), one["name"]) for one in leading)
-    return sorted(f"{home}/{name}" for home, name in named if home != namespace or name not in own)
+    primaries = [pod["metadata"] for pod in pods if pod["spec"].get("nodeName") == node and _is_primary(pod)]
+    identities = ((metadata.get("namespace", namespace), metadata["name"]) for metadata in primaries)
+    return sorted(
+        f"{pod_namespace}/{name}"
+        for pod_namespace, name in identities
+        if pod_namespace != namespace or name not in profile_pods
+    )
 
 
-def _leads(pod: Json) -> bool:
-    """Operators differ in the label, but all end it so: cnpg.io/instanceRole, spilo-role, role."""
+def _is_primary(pod: Json) -> bool:
+    """Return whether a running pod is labelled as a primary.
+
+    Operators use different labels, but all end in "role": cnpg.io/instanceRole, spilo-role, role.
+    """
     labels = pod["metadata"].get("labels") or {}
-    return not is_finished(pod) and any(key.lower().endswith("role") and labels[key] in _LEADING for key in labels)
+    return not is_finished(pod) and any(
+        key.lower().endswith("role") and labels[key] in _PRIMARY_ROLES for key in labels
+    )

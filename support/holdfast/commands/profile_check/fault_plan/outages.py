@@ -30,9 +30,9 @@ class PredictedSkip:
 
 
 def predict_skip(system: Installation, platform: Installation, hit: Hit, name: str) -> PredictedSkip | None:
-    """Return why a run would skip this hit on the workload `name`, which is empty for the fault of a node.
+    """Return why a run would skip a planned fault on the workload `name`, or None if it would not.
 
-    A node may carry any store of the `platform`, not only that of the `system` under test.
+    `name` is empty for a node fault. A node may host any store of the `platform`, not only the `system` under test.
     """
     if hit.whom in PLACES:
         return _predict_for_nodes(system, platform, hit)
@@ -44,6 +44,7 @@ def predict_skip(system: Installation, platform: Installation, hit: Hit, name: s
 
 
 def _predict_for_nodes(system: Installation, platform: Installation, hit: Hit) -> PredictedSkip | None:
+    """Return why a run would skip a node or zone fault, and on which nodes. Return None if all nodes are safe."""
     candidates: set[str] = set()
     for name in hit.entries or system.profile.entries:
         candidates.update(pod.node for pod in system.parts.ready_pods(name))
@@ -61,6 +62,7 @@ def _predict_for_nodes(system: Installation, platform: Installation, hit: Hit) -
 
 
 def _skip_reason(system: Installation, hit: Hit, name: str, pods: list[Pod]) -> str:
+    """Return why the store `name` might not recover from a fault on these pods, or "" if it would recover."""
     if not pods:
         return ""
     try:

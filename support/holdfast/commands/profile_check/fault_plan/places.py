@@ -1,4 +1,4 @@
-"""The nodes and zones that a hit may take, and the pods that it takes with them."""
+"""Describes the nodes and zones that a fault may hit, and the pods that run there."""
 
 from __future__ import annotations
 
@@ -18,77 +18,92 @@ from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import PLACES, Hit, Whom
 from holdfast.scenario.world import World
 
-_MOST = 8  # places whose pods are named, unless all are asked for
-_ALL, _OWN, _EVICTABLE = "all pods", "the profile's pods", "any team's evictable pods"
+_MAX_LOCATIONS = 8  # nodes or zones whose pods are listed without --full
+_ALL_PODS, _PROFILE_PODS, _EVICTABLE_PODS = "all pods", "the profile's pods", "any team's evictable pods"
 
 
 class NodeTargets:
-    """Names the nodes and zones that the hits of one store or website may take, with their pods."""
+    """Describes the nodes and zones that the faults of one store or website may hit, with their pods."""
 
     def __init__(self, world: World, targets: Targets) -> None:
         self._world, self._system, self._targets = world, world.installation, targets
 
     def of(self, hit: Hit) -> str:
-        """The place that would be chosen now, and the others that may be."""
-        names, some = list(self._candidates(hit)), self._targets.some
+        """Describe the node or zone that a planned fault would hit now, and the alternatives."""
+        names, join_names = list(self._candidates(hit)), self._targets.some
         if hit.whom is Whom.ALL_NODES:
-            return f"all pods on all nodes, the control plane too: {some(names)}"
-        whom = f"{self._share(hit)} {'in' if hit.whom is Whom.ZONE_OF_WEBSITE else 'on'} {hit.whom.value}"
-        if (now := self._chosen(hit)) in names:
-            return f"{whom}, now {now}{otherwise(some([one for one in names if one != now]))}"
-        return f"{whom}: {some(names, ' or ') or 'there is none'}"
+            return f"all pods on all nodes, the control plane too: {join_names(names)}"
+        preposition = "in" if hit.whom is Whom.ZONE_OF_WEBSITE else "on"
+        description = f"{self._pod_scope(hit)} {preposition} {hit.whom.value}"
+        if (current := self._current_target(hit)) in names:
+            return f"{description}, now {current}{otherwise(join_names([name for name in names if name != current]))}"
+        return f"{description}: {join_names(names, ' or ') or 'there is none'}"
 
     def with_pods(self, hits: Sequence[Hit]) -> list[str]:
-        """A line for each place that one of these hits may take, with the pods that it would take there."""
-        found: dict[str, dict[str, Sequence[str]]] = {}
-        for hit in (one for one in hits if one.whom in PLACES):
+        """Return a line for each node or zone that these faults may hit, listing the affected pods."""
+        locations_by_scope: dict[str, dict[str, Sequence[str]]] = {}
+        for hit in hits:
+            if hit.whom not in PLACES:
+                continue
             for place, nodes in self._candidates(hit).items():
-                where = f"in the zone {place} ({self._targets.some(nodes)})" if nodes != [place] else f"on {place}"
-                found.setdefault(self._share(hit), {})[where] = nodes
+                location = f"in the zone {place} ({self._targets.some(nodes)})" if nodes != [place] else f"on {place}"
+                locations_by_scope.setdefault(self._pod_scope(hit), {})[location] = nodes
         lines = []
-        for share, there in found.items():
-            listed = sorted(there)[: None if self._targets.full else _MOST]
-            lines += [f"{share} {where}: {self._pods(share, there[where])}" for where in listed]
-            if len(listed) < len(there):
-                lines.append(f"{share} in {len(there) - len(listed)} more places (--full names them)")
+        for scope, locations in locations_by_scope.items():
+            listed = sorted(locations)[: None if self._targets.full else _MAX_LOCATIONS]
+            lines += [f"{scope} {location}: {self._describe_pods(scope, locations[location])}" for location in listed]
+            if len(listed) < len(locations):
+                lines.append(f"{scope} in {len(locations) - len(listed)} more nodes or zones (--full names them)")
         return lines
 
     def in_answer(self, hits: Sequence[Hit]) -> list[str]:
-        """What others may do if one of these hits cordons a node, and whose primaries are on those nodes now."""
-        nodes = sorted({node for hit in hits if hit.means is means.DRAIN for node in self._candidates(hit)})
-        cluster, home = self._system.cluster, self._system.namespace
+        """Return warnings about other teams' database primaries on the nodes that these faults may cordon."""
+        drained: set[str] = set()
+        for hit in hits:
+            if hit.means is means.DRAIN:
+                drained.update(self._candidates(hit))
+        nodes = sorted(drained)
+        cluster, namespace = self._system.cluster, self._system.namespace
         if not nodes or why_no_drain(cluster, self._system.profile):
             return []
-        asked, lines = nodes[: None if self._targets.full else _MOST], [neighbours.IN_ANSWER]
+        checked_nodes, lines = nodes[: None if self._targets.full else _MAX_LOCATIONS], [neighbours.IN_ANSWER]
         try:
-            for node in asked:
-                own = [pod.name for pod in disturbances.system_pods_on(self._world, [node])]
-                if found := neighbours.foreign_primaries(cluster, node, home, own):
-                    lines.append(f"primaries of others on {node}: {self._targets.many(found)}")
+            for node in checked_nodes:
+                profile_pods = [pod.name for pod in disturbances.system_pods_on(self._world, [node])]
+                if primaries := neighbours.foreign_primaries(cluster, node, namespace, profile_pods):
+                    lines.append(f"other teams' primaries on {node}: {self._targets.many(primaries)}")
         except ApiError:
-            return [*lines, "primaries of others: not known, since this account may not list their pods"]
-        rest = len(nodes) - len(asked)
-        return [*lines, f"{rest} more nodes were not looked at (--full does)"] if rest else lines
+            return [*lines, "other teams' primaries: unknown, because this account may not list their pods"]
+        rest = len(nodes) - len(checked_nodes)
+        return [*lines, f"{rest} more nodes were not checked (use --full)"] if rest else lines
 
-    def _share(self, hit: Hit) -> str:
+    def _pod_scope(self, hit: Hit) -> str:
+        """Return a label for the pods that a node fault affects: all, the evictable ones, or only the profile's."""
         if hit.means in means.BY_PLATFORM:
-            return _ALL
-        return _EVICTABLE if hit.means is means.DRAIN and self._system.profile.allow.drain else _OWN
+            return _ALL_PODS
+        return _EVICTABLE_PODS if hit.means is means.DRAIN and self._system.profile.allow.drain else _PROFILE_PODS
 
     def _candidates(self, hit: Hit) -> Mapping[str, list[str]]:
-        """Place -> its nodes. A pod that is replaced may come to another one."""
-        carrying = {pod.node for name in hit.entries for pod in self._targets.pods(name)}
+        """Return each node or zone that the fault may hit, mapped to its nodes. Replaced pods may later
+        move elsewhere.
+        """
+        hosting: set[str] = set()
+        for name in hit.entries:
+            hosting.update(pod.node for pod in self._targets.pods(name))
         if hit.whom is Whom.ZONE_OF_WEBSITE:
             zones = places.zones_of(list(self._nodes.values()))
-            return {zone: nodes for zone, nodes in sorted(zones.items()) if carrying & {*nodes} or not carrying}
+            return {zone: nodes for zone, nodes in sorted(zones.items()) if hosting & {*nodes} or not hosting}
         names = list(self._nodes)
         if hit.means in means.BY_PLATFORM and hit.whom is not Whom.ALL_NODES:
             names = [name for name in names if CONTROL_PLANE not in self._nodes[name]["metadata"].get("labels", {})]
-        anywhere = hit.whom in (Whom.NODE, Whom.ALL_NODES) or not carrying
-        return {name: [name] for name in names if anywhere or name in carrying}
+        anywhere = hit.whom in (Whom.NODE, Whom.ALL_NODES) or not hosting
+        return {name: [name] for name in names if anywhere or name in hosting}
 
-    def _chosen(self, hit: Hit) -> str:
-        """Empty when only the run can tell, or a store was not asked for its primary."""
+    def _current_target(self, hit: Hit) -> str:
+        """Return the node or zone that a run would choose now, or "" if that cannot be predicted.
+
+        That includes the case that a store's primary is unknown.
+        """
         if hit.whom is Whom.NODE_OF_PRIMARY:
             primary = self._targets.primary(hit.entries[0])
             return primary.node if primary else ""
@@ -101,26 +116,37 @@ class NodeTargets:
         except Unknown:  # no pod is ready
             return ""
 
-    def _pods(self, share: str, nodes: Sequence[str]) -> str:
-        """The profile's pods first, then the others with their namespaces."""
-        home, own = self._system.namespace, [pod.name for pod in disturbances.system_pods_on(self._world, nodes)]
+    def _describe_pods(self, scope: str, nodes: Sequence[str]) -> str:
+        """List the affected pods on these nodes: first the profile's, then the others with their namespaces."""
+        namespace, profile_pods = (
+            self._system.namespace,
+            [pod.name for pod in disturbances.system_pods_on(self._world, nodes)],
+        )
+        affected: list[Json] = []
         try:
-            found = [one["metadata"] for node in nodes for one in self._taken(share, node, own)]
+            for node in nodes:
+                affected.extend(body["metadata"] for body in self._list_affected_pods(scope, node, profile_pods))
         except ApiError:
-            return f"{self._targets.many(own) or 'none of the profile'}; this account may not list the others"
-        named = {(one.get("namespace", home), one["name"]) for one in found}
-        mine = own if share != _EVICTABLE else [name for name in own if (home, name) in named]
-        others = sorted("/".join(pod) for pod in named - {(home, name) for name in own})
-        return self._targets.many([*mine, *others]) or "none"
+            return f"{self._targets.many(profile_pods) or 'none of the profile'}; this account may not list the others"
+        identities = {(metadata.get("namespace", namespace), metadata["name"]) for metadata in affected}
+        affected_profile_pods = (
+            profile_pods
+            if scope != _EVICTABLE_PODS
+            else [name for name in profile_pods if (namespace, name) in identities]
+        )
+        others = sorted("/".join(pod) for pod in identities - {(namespace, name) for name in profile_pods})
+        return self._targets.many([*affected_profile_pods, *others]) or "none"
 
-    def _taken(self, share: str, node: str, own: Sequence[str]) -> list[Json]:
+    def _list_affected_pods(self, scope: str, node: str, profile_pods: Sequence[str]) -> list[Json]:
+        """Return the pods on a node that are in `scope`. The list is empty if only the profile's pods are affected."""
         cluster = self._system.cluster
-        if share == _EVICTABLE:
-            return to_evict(cluster, node, self._system.namespace, own, everybody=True)
-        there = cluster.list("pods", fields=f"spec.nodeName={node}") if share == _ALL else []
-        return [one for one in there if not is_finished(one)]
+        if scope == _EVICTABLE_PODS:
+            return to_evict(cluster, node, self._system.namespace, profile_pods, everybody=True)
+        pods = cluster.list("pods", fields=f"spec.nodeName={node}") if scope == _ALL_PODS else []
+        return [pod for pod in pods if not is_finished(pod)]
 
     @cached_property
     def _nodes(self) -> Mapping[str, Json]:
-        found = {body["metadata"]["name"]: body for body in self._system.cluster.list("nodes")}
-        return {name: found[name] for name in sorted(found)}
+        """The cluster's Node objects, keyed and sorted by name."""
+        nodes = {body["metadata"]["name"]: body for body in self._system.cluster.list("nodes")}
+        return {name: nodes[name] for name in sorted(nodes)}

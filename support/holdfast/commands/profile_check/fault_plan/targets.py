@@ -1,4 +1,4 @@
-"""The pods that a hit would take now, by name."""
+"""Describes the pods that a fault would hit now."""
 
 from __future__ import annotations
 
@@ -8,66 +8,73 @@ from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 
-_FEW, _MANY = 4, 24  # names in the line of a fault, and in the lists above the faults
+_MAX_NAMES_IN_ROW = 4
+_MAX_NAMES_IN_LIST = 24
 
 
 class Targets:
-    """Names the pods that the hits of one store or website may take. `primaries`: store -> the pod that leads."""
+    """Describes the pods that the faults of one store or website may hit. `primaries` maps stores to pod names."""
 
     def __init__(self, system: Installation, primaries: Mapping[str, str], *, full: bool) -> None:
         self._system, self._primaries, self.full = system, primaries, full
 
-    def some(self, names: Sequence[str], joint: str = ", ") -> str:
-        """The first few, and how many more there are."""
-        if self.full or len(names) <= _FEW + 1:
-            return joint.join(names)
-        return f"{joint.join(names[:_FEW])} and {len(names) - _FEW} more"
+    def some(self, names: Sequence[str], separator: str = ", ") -> str:
+        """Join names for a table row. Without --full, a long list ends in "and N more"."""
+        if self.full or len(names) <= _MAX_NAMES_IN_ROW + 1:
+            return separator.join(names)
+        return f"{separator.join(names[:_MAX_NAMES_IN_ROW])} and {len(names) - _MAX_NAMES_IN_ROW} more"
 
     def many(self, names: Sequence[str]) -> str:
-        """The same, with more of them."""
-        if self.full or len(names) <= _MANY + 1:
+        """Join names for a list of pods, which has more room than a table row. Only --full shows them all."""
+        if self.full or len(names) <= _MAX_NAMES_IN_LIST + 1:
             return ", ".join(names)
-        return f"{', '.join(names[:_MANY])} and {len(names) - _MANY} more (--full names them)"
+        return f"{', '.join(names[:_MAX_NAMES_IN_LIST])} and {len(names) - _MAX_NAMES_IN_LIST} more (--full names them)"
 
     def pods(self, name: str) -> list[Pod]:
-        """Those of a workload that are not terminating, by name."""
+        """Return a workload's pods that are not terminating, sorted by name."""
         return sorted((pod for pod in self._system.parts.pods(name) if not pod.leaving), key=lambda pod: pod.name)
 
     def primary(self, name: str) -> Pod | None:
-        """None when a store with several pods was not asked."""
+        """Return a store's primary or only pod, or None if the primary is unknown."""
         pods = self.pods(name)
         return next((pod for pod in pods if pod.name == self._primaries.get(name) or len(pods) == 1), None)
 
     def with_nodes(self, name: str) -> str:
-        """A line with the pods of a workload."""
-        return f"pods of {self._title(name)}: {self.many([*map(_placed, self.pods(name))]) or 'none at present'}"
+        """Return a line that lists a workload's pods with their nodes."""
+        pods = self.many([_pod_with_node(pod) for pod in self.pods(name)]) or "none at present"
+        return f"pods of {self._workload_name(name)}: {pods}"
 
     def among(self, hit: Hit, name: str) -> str:
-        """The pods of one of the hit's workloads."""
-        pods, title, primary = self.pods(name), self._title(name), self.primary(name)
+        """Describe which pods of the workload `name` a planned fault would hit, such as "the primary, now
+        db-0 on n1".
+        """
+        pods, title, primary = self.pods(name), self._workload_name(name), self.primary(name)
         others = self.some([pod.name for pod in pods if pod != primary])
-        every = f"{title}: {self.some([pod.name for pod in pods])}" if pods else title
+        all_pods = f"{title}: {self.some([pod.name for pod in pods])}" if pods else title
         if hit.whom is Whom.WORKLOAD:
-            return f"{self._system.profile.entry(name).kind} {every}"
+            return f"{self._system.profile.entry(name).kind} {all_pods}"
         if len(pods) == 1 and hit.whom not in (Whom.REPLICA, Whom.REPLICAS):
-            return f"the only pod of {title}, {_placed(pods[0])}"
+            return f"the only pod of {title}, {_pod_with_node(pods[0])}"
         if hit.whom is Whom.PRIMARY and not getattr(self._system.profile.entry(name), "has_leader", True):
-            return f"{Whom.ONE.value} of {every}"
+            return f"{Whom.ONE.value} of {all_pods}"
         if hit.whom is Whom.PRIMARY and primary:
-            return f"the primary, now {_placed(primary)}{otherwise(others)}"
-        of_replicas = hit.whom in (Whom.SUCCESSOR, Whom.REPLICA, Whom.REPLICAS) and primary and others
+            return f"the primary, now {_pod_with_node(primary)}{otherwise(others)}"
+        targets_replicas = hit.whom in (Whom.SUCCESSOR, Whom.REPLICA, Whom.REPLICAS) and primary and others
         comma = "," if hit.whom is Whom.SUCCESSOR else ""
-        return f"{hit.whom.value}{comma} of {f'{title}, now {others}' if of_replicas else every}"
+        candidates = f"{title}, now {others}" if targets_replicas else all_pods
+        return f"{hit.whom.value}{comma} of {candidates}"
 
-    def _title(self, name: str) -> str:
-        """A workload as kubectl calls it."""
+    def _workload_name(self, name: str) -> str:
+        """Return the Kubernetes name of a profile entry's workload. Several names are joined with " + "."""
         return " + ".join(self._system.profile.entry(name).names)
 
 
 def otherwise(names: str) -> str:
-    """What follows the target that would be chosen now."""
-    return f"; else {'one of ' if ', ' in names else ''}{names}" if names else ""
+    """Return a suffix that lists alternative targets, such as "; else one of a, b", or "" if there are none."""
+    if not names:
+        return ""
+    return f"; else one of {names}" if ", " in names else f"; else {names}"
 
 
-def _placed(pod: Pod) -> str:
+def _pod_with_node(pod: Pod) -> str:
     return f"{pod.name} on {pod.node or 'no node yet'}"

@@ -1,6 +1,6 @@
 Feature: Our own promises
 
-  An example to replace. `holdfast steps` lists the sentences that exist; this one is written in steps/.
+  Replace this example with your own. Its step is defined in steps/. `holdfast steps` lists all available steps.
 
   @smoke
   Scenario: Everything is running

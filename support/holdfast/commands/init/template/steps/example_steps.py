@@ -8,9 +8,9 @@ def each_workload_has_a_ready_pod(context: Context, limit: Duration) -> None:
     """Every entry of the profile has at least one pod that is ready."""
     system = context.world.installation
 
-    def unready(_: object) -> list[str]:
+    def find_unready_workloads(_: object) -> list[str]:
         return [f"{name} has no ready pod" for name in system.profile.entries if not system.parts.ready_pods(name)]
 
     context.world.eventually(
-        unready, without_complaints("a ready pod in each", list), limit, "Something is not running"
+        find_unready_workloads, without_complaints("a ready pod in each", list), limit, "Something is not running"
     )
