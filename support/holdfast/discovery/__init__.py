@@ -1,1 +1,1 @@
-"""Read-only discovery of a cluster: `holdfast discover`."""
+"""Finds the stores, websites and risky settings in a namespace, without changing it. Start with `discover.py`."""

@@ -11,116 +11,149 @@ from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.sources import Sources
 
 _HOST = r"[a-zA-Z0-9][a-zA-Z0-9.-]*+|\[[0-9a-fA-F:]++\]"
-_PLACE = re.compile(rf"({_HOST})(?::(\d{{1,5}}))?")
+_HOST_PORT = re.compile(rf"({_HOST})(?::(\d{{1,5}}))?")
 _URL = re.compile(r"(?<![\w+])([a-z]++)(?:\+\w++)?://([^\s\"'`<>]++)")
-_ANYWHERE = re.compile(rf"(?<![\w.:$-])(?:{_PLACE.pattern})(?![\w@(-])")
+_HOST_PORT_IN_TEXT = re.compile(rf"(?<![\w.:$-])(?:{_HOST_PORT.pattern})(?![\w@(-])")
 _PAIR = re.compile(r"(?<![\w-])(user id|ssl mode|\w++)[ \t]*=[ \t]*('[^']*+'|[^\s;,\"]*+)", re.IGNORECASE)
 _FIELD = re.compile(r"""[ \t-]*+["']?([\w.]++)["']?[ \t]*+[:=][ \t]*+["']?([^\s"',]*+)["']?,?[ \t]*+""")
 _VARIABLE = re.compile(r"\$[({](\w++)(?::-?([^})]*+))?[)}]")
 _HOST_KEY = re.compile(r"(.*?)(HOST(NAME)?|ADDR(ESS)?|SERVER|ENDPOINT)")
-_WORD = re.compile(r"\w[\w.@-]{0,62}")
+_PLAIN_NAME = re.compile(r"\w[\w.@-]{0,62}")
 _TLS = re.compile(r"require|verify.?(ca|full)|true|yes|1", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """Of a store, with the account that goes with it. It never holds a password."""
+    """A store's address and account, as found in an application's settings. It never holds a password's value."""
 
     host: str
-    port: int = 0  # 0: not told
-    told: bool = True  # whether the settings tell the technology; else only a Service of that name can
+    port: int = 0  # 0 if the settings give none
+    told: bool = True  # whether the settings identify the technology; otherwise only a Service of that name can
     tls: bool = False
     user: str = ""
-    user_from: str = ""  # <secret>/<key>, as the next
-    password: str = ""
+    user_from: str = ""  # <secret>/<key>
+    password: str = ""  # <secret>/<key>
     database: str = ""
-    variable: str = ""  # that names it, if one does
+    variable: str = ""  # the environment variable that holds the address, if any
 
 
 def addresses_in(sources: Sources, kind: str) -> Iterator[Address]:
-    """`kind`: the section of hints.yaml. The most telling come first."""
+    """Yield the possible store addresses in a container's settings, the most reliable first.
+
+    `kind` is the technology's section in hints.yaml, such as "postgres".
+    """
     plain = {name: value for name, value in sources.settings.items() if value and not _is_secret(name)}
-    settings = {name: _expanded(value, plain) for name, value in plain.items()}
-    files = [_expanded(text, plain) for text in (sources.command, *sources.each_file())]
-    texts = [*settings.items(), *(("", line) for text in files for line in text.splitlines())]
-    for name, text in texts:
-        found = (*_of_urls(text, kind, sources), *_of_pairs(text, kind, sources))
-        yield from (replace(one, variable=name) for one in found)
-    yield from _of_variables(settings, kind, sources)
+    settings = {name: _expand_variables(value, plain) for name, value in plain.items()}
+    files = [_expand_variables(text, plain) for text in (sources.command, *sources.each_file())]
+    texts = list(settings.items())
     for text in files:
-        for block in _blocks(text):
-            yield from _of_variables(block, kind, None)
+        texts.extend(("", line) for line in text.splitlines())
     for name, text in texts:
-        for host, port in _ANYWHERE.findall("" if _is_secret(text) or "://" in text else text):
+        addresses = (*_parse_urls(text, kind, sources), *_parse_dsn(text, kind, sources))
+        yield from (replace(address, variable=name) for address in addresses)
+    yield from _parse_variables(settings, kind, sources)
+    for text in files:
+        for block in _config_blocks(text):
+            yield from _parse_variables(block, kind, None)
+    for name, text in texts:
+        if _is_secret(text) or "://" in text:
+            continue
+        for host, port in _HOST_PORT_IN_TEXT.findall(text):
             # A file that lists IP addresses is a proxy's, and they may be those of members in the cluster.
             if is_of(kind, host, int(port or 0)) and (name or host[-1].isalpha()):
                 yield Address(host, int(port or 0), variable=name)
 
 
 def is_of(kind: str, host: str, port: int) -> bool:
-    """Whether the port or a provider's domain tells the technology."""
+    """Return whether the port or a cloud provider's domain identifies the address as a store of this kind."""
     return port == hint(f"{kind}.port") or bool(pattern(f"{kind}.domains").search(host) and not is_foreign(kind, port))
 
 
 def is_foreign(kind: str, port: int) -> bool:
-    """Whether it is the usual port of another technology."""
-    others = (its.get("ports", ()) for its in hint("other_stores").values())
+    """Return whether the port is the default port of a technology other than `kind`."""
+    others = (store.get("ports", ()) for store in hint("other_stores").values())
     return port != hint(f"{kind}.port") and any(port in ports for ports in (hint("outside.other_ports"), *others))
 
 
 def _is_secret(name: str) -> bool:
+    """Return whether a setting's name suggests that its value is a password or token."""
     return bool(pattern("outside.secrets").search(name))
 
 
-def _expanded(text: str, settings: Mapping[str, str]) -> str:
-    """A reference to a password or a Secret stays as it is."""
-    return _VARIABLE.sub(
-        lambda one: settings.get(one[1]) or (not _is_secret(one[1]) and one[2]) or f"$({one[1]})", text
-    )
+def _expand_variables(text: str, settings: Mapping[str, str]) -> str:
+    """Substitute `$(NAME)` and `${NAME:-default}` in the text. References to passwords and Secrets stay unresolved."""
+
+    def substitute(reference: re.Match[str]) -> str:
+        name, default = reference[1], reference[2]
+        if value := settings.get(name):
+            return value
+        if default and not _is_secret(name):
+            return default
+        return f"$({name})"
+
+    return _VARIABLE.sub(substitute, text)
 
 
-def _of_urls(text: str, kind: str, sources: Sources) -> Iterator[Address]:
+def _parse_urls(text: str, kind: str, sources: Sources) -> Iterator[Address]:
+    """Yield the address of each URL in the text whose scheme belongs to this kind of store."""
     for scheme, rest in _URL.findall(text):
         if not pattern(f"{kind}.schemes").fullmatch(scheme):
             continue
         # A password may hold any character, and a parameter may hold an @.
         before, _, query = rest.partition("?") if re.match(r"[^?]*\?\w+=", rest) else (rest, "", "")
-        account, _, place = before.rpartition("@")
-        hosts, _, database = place.partition("/")
+        account, _, location = before.rpartition("@")
+        hosts, _, database = location.partition("/")
         user, _, password = account.partition(":")
-        user = user if password or not hint(f"{kind}.password_alone") else ""
+        if not password and hint(f"{kind}.password_alone"):
+            user = ""  # a single word before the @ is the password
         fields = {"host": hosts.partition(",")[0], "user": unquote(user), "password": password, "database": database}
-        fields |= {"ssl": "true"} if pattern(f"{kind}.tls_schemes").fullmatch(scheme) else {}
-        yield from _address(fields | {key.lower(): value for key, value in parse_qsl(query)}, sources, told=True)
+        if pattern(f"{kind}.tls_schemes").fullmatch(scheme):
+            fields["ssl"] = "true"
+        yield from _address_from_fields(
+            fields | {key.lower(): value for key, value in parse_qsl(query)}, sources, kind_is_known=True
+        )
 
 
-def _of_pairs(text: str, kind: str, sources: Sources) -> Iterator[Address]:
-    """As in `host=a port=1 dbname=b`, and in `Host=a;Port=1;Database=b`."""
+def _parse_dsn(text: str, kind: str, sources: Sources) -> Iterator[Address]:
+    """Yield the address in a connection string such as `host=a port=1 dbname=b` or `Host=a;Port=1;Database=b`."""
+    if "://" in text:
+        return
     fields = {key.lower().replace(" ", ""): value.strip("'") for key, value in _PAIR.findall(text)}
-    for one in _address(fields, sources, told=False) if "://" not in text else ():
-        own = not fields.keys().isdisjoint(hint(f"{kind}.dsn_keys")) and not pattern(f"{kind}.foreign_dsn").match(text)
-        yield replace(one, told=is_of(kind, one.host, one.port) or (own and not is_foreign(kind, one.port)))
+    for address in _address_from_fields(fields, sources, kind_is_known=False):
+        has_typical_keys = not fields.keys().isdisjoint(hint(f"{kind}.dsn_keys"))
+        matches_syntax = has_typical_keys and not pattern(f"{kind}.foreign_dsn").match(text)
+        identified = is_of(kind, address.host, address.port) or (matches_syntax and not is_foreign(kind, address.port))
+        yield replace(address, told=identified)
 
 
-def _of_variables(settings: Mapping[str, str], kind: str, sources: Sources | None) -> Iterator[Address]:
-    """Such as DB_HOST, with DB_PORT, DB_USER and the others of that prefix."""
+def _parse_variables(settings: Mapping[str, str], kind: str, sources: Sources | None) -> Iterator[Address]:
+    """Yield an address for each variable such as DB_HOST, completed by DB_PORT, DB_USER and others with
+    that prefix.
+    """
     secrets = sources.secrets if sources and any(map(_HOST_KEY.fullmatch, settings)) else {}
     for name, host in settings.items():
         if not (key := _HOST_KEY.fullmatch(name)) or pattern("outside.others").search(name):
             continue
-        values = {its: f"$({its})" for its in secrets} | dict(settings)
-        kin = {
-            its.removeprefix(key[1]).replace("_", "").lower(): values[its] for its in values if its.startswith(key[1])
+        values = {variable: f"$({variable})" for variable in secrets} | dict(settings)
+        related = {
+            variable.removeprefix(key[1]).replace("_", "").lower(): values[variable]
+            for variable in values
+            if variable.startswith(key[1])
         }
-        said = " ".join([name, *(kin.get(its, "") for its in hint("outside.engines"))])
-        for one in _address(kin | {"host": host.partition(",")[0]}, sources, told=False):
-            named = bool(pattern(f"{kind}.words").search(said)) and not is_foreign(kind, one.port)
-            yield replace(one, told=named or is_of(kind, one.host, one.port), variable=name)
+        description = " ".join([name, *(related.get(variable, "") for variable in hint("outside.engines"))])
+        for address in _address_from_fields(related | {"host": host.partition(",")[0]}, sources, kind_is_known=False):
+            names_kind = bool(pattern(f"{kind}.words").search(description)) and not is_foreign(kind, address.port)
+            yield replace(address, told=names_kind or is_of(kind, address.host, address.port), variable=name)
 
 
-def _blocks(text: str) -> Iterator[dict[str, str]]:
-    """Lines of `key: value` or `key = value` that follow each other at one depth, named after the line above them."""
-    block, depth, above, title = dict[str, str](), -1, "", ""
+def _config_blocks(text: str) -> Iterator[dict[str, str]]:
+    """Yield each run of equally indented `key: value` or `key = value` lines of a configuration file as a dict.
+
+    Keys are prefixed with the heading above them, so `host` below `db:` becomes DB_HOST. Secrets are left out.
+    """
+    block: dict[str, str] = {}
+    depth = -1
+    above = title = ""
     for line in text.splitlines():
         field, indent = _FIELD.fullmatch(line), len(line) - len(line.lstrip())
         if not (field and field[2]) or indent != depth:
@@ -128,32 +161,40 @@ def _blocks(text: str) -> Iterator[dict[str, str]]:
             block, depth, title = {}, indent, re.sub(r"\W", "", above)
         if field and field[2] and not _is_secret(field[1]):
             block[f"{title}_{field[1]}".replace(".", "_").upper()] = field[2]
-        above, depth = ("", depth) if field and field[2] else (line[:40], -1)
+        if field and field[2]:
+            above = ""
+        else:
+            above, depth = line[:40], -1
     yield block
 
 
-def _address(fields: Mapping[str, str], sources: Sources | None, *, told: bool) -> Iterator[Address]:
-    """Nothing where the host is no name, as when it comes from a Secret."""
+def _address_from_fields(
+    fields: Mapping[str, str], sources: Sources | None, *, kind_is_known: bool
+) -> Iterator[Address]:
+    """Yield the address that parsed connection fields describe, or nothing if the host is not a literal name or IP."""
 
-    def first(*keys: str) -> str:
+    def first_value(*keys: str) -> str:
+        """Return the first non-empty value among these fields, or ""."""
         return next((fields[key] for key in keys if fields.get(key)), "")
 
-    def secret(text: str) -> str:
+    def secret_reference(text: str) -> str:
+        """Return `<secret>/<key>` if the text refers to a variable from a Secret, and otherwise ""."""
         reference = _VARIABLE.fullmatch(text)
         return sources.secrets.get(reference[1], "") if sources and reference else ""
 
-    def word(text: str) -> str:
-        return text if _WORD.fullmatch(text) else ""
+    def plain_name(text: str) -> str:
+        """Return the text if it is a literal user or database name, and otherwise ""."""
+        return text if _PLAIN_NAME.fullmatch(text) else ""
 
-    if place := _PLACE.fullmatch(first("host", "server")):
-        port, user = place[2] or first("port"), first("user", "username", "userid")
+    if host_port := _HOST_PORT.fullmatch(first_value("host", "server")):
+        port, user = host_port[2] or first_value("port"), first_value("user", "username", "userid")
         yield Address(
-            place[1].strip("[]").rstrip(".").lower(),
+            host_port[1].strip("[]").rstrip(".").lower(),
             int(port) if re.fullmatch(r"[0-9]{1,5}", port) and int(port) < 2**16 else 0,
-            told,
-            bool(_TLS.fullmatch(first("sslmode", "ssl", "tls", "usetls", "usessl"))),
-            word(user),
-            secret(user),
-            secret(first("password", "pass", "pwd", "auth")),
-            word(first("dbname", "database", "db", "name")),
+            kind_is_known,
+            bool(_TLS.fullmatch(first_value("sslmode", "ssl", "tls", "usetls", "usessl"))),
+            plain_name(user),
+            secret_reference(user),
+            secret_reference(first_value("password", "pass", "pwd", "auth")),
+            plain_name(first_value("dbname", "database", "db", "name")),
         )

@@ -17,35 +17,40 @@ _PARALLEL_SCANS = 8
 _SCAN_BUDGET_S = 10.0  # after this, the remaining workloads are assessed by their manifests alone
 
 
-def assess_applications(around: Namespace, found: Mapping[str, Found], profile: Profile | None = None) -> None:
-    """Assess these workloads, given by their names in the profile, and keep the results for `pod_data_of`."""
-    if _CACHE_KEY in around.discovered:
+def assess_applications(namespace: Namespace, entries: Mapping[str, Found], profile: Profile | None = None) -> None:
+    """Check whether these applications keep data inside their pods, and cache the results for `pod_data_of`.
+
+    `entries` is keyed by the applications' names in the profile.
+    """
+    if _CACHE_KEY in namespace.discovered:
         return
     applications = {}
-    for name, entry in found.items():
+    for name, entry in entries.items():
         container = profile.workloads[name].container if profile else entry.entry.get("container", "")
         applications[name] = Application(entry.covers[0].template, container, entry.covers[0].pods)
 
     def read_data(kind: str, name: str) -> Mapping[str, str]:
+        """Return a ConfigMap's data, or a Secret's keys with empty values."""
         if kind == "secrets":  # their keys matter only for the journeys of a profile
-            return dict.fromkeys(around.secret_keys.get(name, ()), "") if profile else {}
-        return around.index(kind).by_name.get(name, {}).get("data") or {}
+            return dict.fromkeys(namespace.secret_keys.get(name, ()), "") if profile else {}
+        return namespace.index(kind).by_name.get(name, {}).get("data") or {}
 
-    assessor = Assessor(around.name, applications.get, read_data, around.cluster, profile)
+    assessor = Assessor(namespace.name, applications.get, read_data, namespace.cluster, profile)
     deadline = Deadline(_SCAN_BUDGET_S)
 
     def assess(name: str) -> tuple[str, PodData]:
+        """Return an application's cache key, and what data its pods hold."""
         chosen = replace(assessor, cluster=None) if deadline.over else assessor
-        return _key(found[name].covers[0]), chosen.assess(name)
+        return _kind_and_name(entries[name].covers[0]), chosen.assess(name)
 
     with ThreadPoolExecutor(_PARALLEL_SCANS) as pool:
-        around.discovered[_CACHE_KEY] = dict(pool.map(assess, found))
+        namespace.discovered[_CACHE_KEY] = dict(pool.map(assess, entries))
 
 
 def pod_data_of(workload: DeclaredWorkload) -> PodData | None:
-    """Return the assessment of a workload, or None if it was not assessed as an application."""
-    return workload.around.discovered.get(_CACHE_KEY, {}).get(_key(workload))
+    """Return what data a workload's pods hold, or None if `assess_applications` has not checked it."""
+    return workload.around.discovered.get(_CACHE_KEY, {}).get(_kind_and_name(workload))
 
 
-def _key(workload: DeclaredWorkload) -> str:
+def _kind_and_name(workload: DeclaredWorkload) -> str:
     return f"{workload.kind}/{workload.name}"

@@ -18,40 +18,43 @@ _ADD_BY_HAND = "if customers use it, add it to the profile yourself"
 
 
 def auxiliary_workloads(programs: Sequence[DeclaredWorkload], stores: Sequence[Found]) -> dict[DeclaredWorkload, Found]:
-    """Return those of the programs that serve a store or are an operator, each with its description."""
+    """Return the workloads that are operators, exporters or helpers of a store, each with its description."""
     store_owners: dict[str, list[DeclaredWorkload]] = {}
     for store in stores:
         for workload in store.covers:
             store_owners.setdefault(_owner_or_self(workload), []).append(workload)
-    exposed = _exposed(programs)
+    exposed = _exposed_workloads(programs)
     # An application's operator may own its database, too. In that case another of its workloads has a route.
     application_owners = {_owner_or_self(program) for program in exposed}
 
-    found: dict[DeclaredWorkload, Found] = {}
+    auxiliary: dict[DeclaredWorkload, Found] = {}
     for program in programs:
         owner = _owner_or_self(program)
         siblings = store_owners.get(owner, [])
         if _has_store_operator(program, siblings) or (siblings and owner not in application_owners):
             role = f"an auxiliary workload of the {owner.replace('/', ' ')}"
-        elif pattern("any.store_tools").fullmatch(_image(program)):
+        elif pattern("any.store_tools").fullmatch(_image_name(program)):
             role = "a tool that manages a store"
         elif program not in exposed and _is_operator(program):
             role = "an operator"
-        elif program not in exposed and _image(program).endswith(("-exporter", "_exporter")) and program.services:
+        elif program not in exposed and _image_name(program).endswith(("-exporter", "_exporter")) and program.services:
             role = "a metrics exporter"
         else:
             continue
-        found[program] = Found("", program.name, f"{role}, so not tested; {_ADD_BY_HAND}", {}, covers=[program])
-    return found
+        auxiliary[program] = Found("", program.name, f"{role}, so not tested; {_ADD_BY_HAND}", {}, covers=[program])
+    return auxiliary
 
 
 def _owner_or_self(workload: DeclaredWorkload) -> str:
-    """Return <Kind>/<name> of its owner. A custom resource that owns pods directly is its own owner."""
+    """Return `<Kind>/<name>` of the workload's owner, or of the workload itself if it has none.
+
+    A custom resource that owns pods directly is its own owner.
+    """
     return workload.owner or f"{workload.kind}/{workload.name}"
 
 
-def _exposed(programs: Sequence[DeclaredWorkload]) -> set[DeclaredWorkload]:
-    """Return the programs to which a route or a load balancer leads."""
+def _exposed_workloads(programs: Sequence[DeclaredWorkload]) -> set[DeclaredWorkload]:
+    """Return the workloads that are exposed by an Ingress, another route or a load balancer."""
     routed = {route.service for route in programs[0].around.routes} if programs else set()
     exposed = set()
     for program in programs:
@@ -61,18 +64,23 @@ def _exposed(programs: Sequence[DeclaredWorkload]) -> set[DeclaredWorkload]:
 
 
 def _has_store_operator(program: DeclaredWorkload, siblings: Sequence[DeclaredWorkload]) -> bool:
-    """Whether the type of its owner is named after a known store, or after the image of a store that it owns."""
+    """Return whether a store's operator owns the workload.
+
+    That is assumed if the owner's kind or API group mentions a known store, or the image of a store in `siblings`.
+    """
     owner = (program.body["metadata"].get("ownerReferences") or [{"kind": program.kind}])[0]
     owner_type = f"{owner['kind']} {owner.get('apiVersion', '')}".lower()
-    words = [*KINDS, *hint("any.store_operators"), *map(_image, siblings)]
-    return any(word and word in owner_type for word in words)
+    store_names = [*KINDS, *hint("any.store_operators"), *map(_image_name, siblings)]
+    return any(name and name in owner_type for name in store_names)
 
 
 def _is_operator(program: DeclaredWorkload) -> bool:
-    names = f"{program.name} {_image(program)} {program.labels.get('control-plane', '')}"
+    """Return whether a workload is named like an operator and has its own ServiceAccount."""
+    names = f"{program.name} {_image_name(program)} {program.labels.get('control-plane', '')}"
     has_api_access = program.template.get("serviceAccountName", "default") != "default"
     return has_api_access and bool(_OPERATOR_NAME.search(names))
 
 
-def _image(workload: DeclaredWorkload) -> str:
+def _image_name(workload: DeclaredWorkload) -> str:
+    """Return the image name of the workload's first container, without registry and tag."""
     return program_of(workload.containers[0]).partition(" ")[0]

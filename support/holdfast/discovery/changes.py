@@ -1,4 +1,4 @@
-"""Gives findings the fixes for one discovered installation. The fixes themselves are defined beside their rules."""
+"""Attaches fixes to findings, tailored to the discovered installation. The fixes are defined beside their rules."""
 
 from __future__ import annotations
 
@@ -18,24 +18,30 @@ from holdfast.profiles.workload import WorkloadSection
 _HEALTH_PAGE = "health_page_of_profile"  # a key of `Found.entry`
 
 
-def mended(found: Found | None, findings: Iterable[Finding]) -> list[Finding]:
+def mended(installation: Found | None, findings: Iterable[Finding]) -> list[Finding]:
     """Return the findings, each with the changes that fix it in this installation."""
-    if found is None:
+    if installation is None:
         return list(findings)
-    return [finding.changed_by(_changes_for(found, finding)) for finding in findings]
+    return [finding.changed_by(_changes_for(installation, finding)) for finding in findings]
 
 
-def with_health_page(found: Found, entry: WorkloadSection) -> Found:
-    """Let the fixes of an application's readiness probe use the health page that its profile names."""
+def with_health_page(installation: Found, entry: WorkloadSection) -> Found:
+    """Return the discovered application with its fixes rebuilt to use the profile's `health` path for probes."""
     port = entry.health_port or entry.port
-    if found.section != "workloads" or not entry.health or not port or "?" in entry.health:  # a query may hold a key
-        return found
-    found = replace(found, entry={**found.entry, _HEALTH_PAGE: {"path": entry.health, "port": port}})
-    return replace(found, risks=mended(found, found.findings))
+    if (
+        installation.section != "workloads" or not entry.health or not port or "?" in entry.health
+    ):  # a query may hold a key
+        return installation
+    installation = replace(
+        installation, entry={**installation.entry, _HEALTH_PAGE: {"path": entry.health, "port": port}}
+    )
+    return replace(installation, risks=mended(installation, installation.findings))
 
 
 def _changes_for(installation: Found, finding: Finding) -> list[Change]:
-    """Build the technology's own fix or else the general one, and make it safe for the data."""
+    """Return the changes that fix a finding without losing data. A store-specific fix is preferred to the
+    general one.
+    """
     changes: Sequence[Change] = ()
     if finding.rule in installation.changes:
         changes = installation.changes[finding.rule](finding)
@@ -47,6 +53,7 @@ def _changes_for(installation: Found, finding: Finding) -> list[Change]:
 
 
 def _general_fix(fixer: Fixer) -> list[Change]:
+    """Return the technology-independent fix for the fixer's finding, or an empty list if there is none."""
     rule = fixer.finding.rule
     if fix := rules.ANY_WORKLOAD.fix_of(rule):
         return [fix(fixer)]
@@ -60,6 +67,7 @@ def _general_fix(fixer: Fixer) -> list[Change]:
 
 
 def _fixer_for(installation: Found, finding: Finding) -> Fixer:
+    """Return a Fixer for the workload and container that the finding is about."""
     workload = _workload_of(installation, finding)
     containers = {container["name"]: container for container in workload.containers}
     return Fixer(

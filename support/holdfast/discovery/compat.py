@@ -45,23 +45,23 @@ def _infer_helm_values(manifest: Json) -> Json | None:
 
 
 def is_known(one: DeclaredWorkload, rule: Rule) -> bool:
-    """Return whether the rule has values for the workload's chart or operator."""
+    """Return whether holdfast knows the chart or operator values that fix this rule for the workload `one`."""
     return keepers.chart_with_values(one, rule) is not None
 
 
 def keeper_of(body: Json) -> str:
-    """Describe the source from which an object is made, or return an empty string."""
+    """Describe the settings from which a chart, operator or similar tool generates this object, or return ""."""
     keeper = keepers.find_keeper(body)
     return keeper.settings if keeper else ""
 
 
 def target_of(one: DeclaredWorkload) -> str:
-    """Name the workload as kubectl takes it, such as "deployment/web"."""
+    """Return the workload `one` as a kubectl argument, such as "deployment/web"."""
     return workload.kubectl_target(one)
 
 
 def rolled_out(one: DeclaredWorkload) -> str:
-    """Return the command that waits for new pods, or an empty string if the old ones must be deleted by hand."""
+    """Return the command that waits for a rollout of the workload `one`, or "" if its pods must be deleted by hand."""
     return workload.wait_for_rollout(one)
 
 

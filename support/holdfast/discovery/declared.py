@@ -1,8 +1,8 @@
-"""The findings of a namespace's manifests, by the names that a profile gives its entries."""
+"""Matches discovered workloads and their findings to the entries of an existing profile."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from holdfast.discovery.applications import assess_applications
@@ -11,70 +11,102 @@ from holdfast.discovery.discover import described, with_pod_data
 from holdfast.discovery.kinds import KINDS
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.ways import missed
-from holdfast.discovery.workload import Found, workloads
+from holdfast.discovery.workload import DeclaredWorkload, Found, workloads
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 
 
-def declared_in(around: Namespace, profile: Profile) -> dict[str, list[Finding]]:
-    """What `holdfast discover` finds, of each workload, store and website that the profile names."""
-    found = described(around, workloads(around))
-    own = entries_in(around, profile, found)
-    by_url = {(one.entry["url"], one.entry.get("page", "/")): one.findings for one in found if one.section == "web"}
-    of_entries = {name: _agreeing(own.get(name), entry) for name, entry in profile.entries.items()}
-    companions = {its for name, store in profile.stores.items() for its in store.companions(name)}
-    of_sites = {name: by_url.get((site.url, site.page), []) for name, site in profile.web.items()}
-    return {
-        name: [*of_entries.get(name, ()), *of_sites.get(name, ())]
-        for name in (*of_entries, *of_sites)
-        if name not in companions  # what is wrong with them is told of their store
-    }
+def declared_in(namespace: Namespace, profile: Profile) -> dict[str, list[Finding]]:
+    """Return the findings in the manifests of each workload, store and website of the profile, by entry name."""
+    components = described(namespace, workloads(namespace))
+    by_entry = entries_in(namespace, profile, components)
+    by_url: dict[tuple[str, str], list[Finding]] = {}
+    for component in components:
+        if component.section == "web":
+            by_url[component.entry["url"], component.entry.get("page", "/")] = component.findings
+    findings = {name: _findings_for_entry(by_entry.get(name), entry) for name, entry in profile.entries.items()}
+    for name, site in profile.web.items():
+        findings.setdefault(name, []).extend(by_url.get((site.url, site.page), []))
+    for name, store in profile.stores.items():
+        for companion in store.companions(name):  # its findings are reported for its store
+            findings.pop(companion, None)
+    return findings
 
 
-def entries_in(around: Namespace, profile: Profile, found: Sequence[Found]) -> dict[str, Found]:
-    """What was found, by the profile's names; also a website's workload to which no route leads, as behind a proxy."""
-    by_workload = {name: one for one in found for its in one.covers[:1] for name in its.names}
-    serving = (profile.entry(name) for site in profile.web.values() for name in site.workloads)
-    behind = {(one.kind, one.name): one.container for one in serving if one.name not in by_workload}
-    for one in (one for one in workloads(around) if (one.kind, one.name) in behind) if behind else ():
-        container = next(
-            (its for its in one.containers if its["name"] == behind[one.kind, one.name]), one.containers[0]
-        )
-        own = Found("workloads", one.name, "", {"container": container["name"]}, covers=[one])
-        by_workload[one.name] = replace(own, risks=mended(own, rules.check_application(one, container)))
+def entries_in(namespace: Namespace, profile: Profile, components: Sequence[Found]) -> dict[str, Found]:
+    """Return the discovered component for each profile entry, by entry name.
+
+    This adds the profile's workloads that discovery has missed, such as a website's workload behind a proxy.
+    """
+    by_workload = _index_by_workload(components)
+    unrouted_containers: dict[tuple[str, str], str] = {}
+    for site in profile.web.values():
+        for server in map(profile.entry, site.workloads):
+            if server.name not in by_workload:
+                unrouted_containers[server.kind, server.name] = server.container
+    if unrouted_containers:
+        for workload in workloads(namespace):
+            key = (workload.kind, workload.name)
+            if key in unrouted_containers:
+                by_workload[workload.name] = _describe_application(workload, unrouted_containers[key])
     unrecognised = {(entry.kind, entry.name) for entry in profile.workloads.values() if entry.name not in by_workload}
-    for workload in workloads(around) if unrecognised else ():
-        if (workload.kind, workload.name) in unrecognised:
-            by_workload[workload.name] = Found("", workload.name, "", {}, covers=[workload])
+    if unrecognised:
+        for workload in workloads(namespace):
+            if (workload.kind, workload.name) in unrecognised:
+                by_workload[workload.name] = Found("", workload.name, "", {}, covers=[workload])
     entries = {name: by_workload[entry.name] for name, entry in profile.entries.items() if entry.name in by_workload}
     applications = {
         name: with_health_page(entry, profile.workloads[name])
         for name, entry in entries.items()
         if name in profile.workloads
     }
-    assess_applications(around, applications, profile)
+    assess_applications(namespace, applications, profile)
     return entries | {name: with_pod_data(entry) for name, entry in applications.items()}
 
 
-def declared_of(around: Namespace, kind: str, store: StoreSection) -> list[Finding]:
-    """Those of one store."""
-    found = discovered(around, kind, store)
-    return mended(found, _agreeing(found, store))
+def declared_of(namespace: Namespace, kind: str, store: StoreSection) -> list[Finding]:
+    """Return the findings in one store's manifests, with their fixes."""
+    component = discovered(namespace, kind, store)
+    return mended(component, _findings_for_entry(component, store))
 
 
-def discovered(around: Namespace, kind: str, store: StoreSection) -> Found | None:
-    """What `holdfast discover` finds of one store. All of its kind are discovered at once, and once."""
-    if kind not in around.discovered:
-        found = KINDS[kind].discover(around, workloads(around))
-        around.discovered[kind] = {name: one for one in found for its in one.covers[:1] for name in its.names}
-    return around.discovered[kind].get(store.name)
+def discovered(namespace: Namespace, kind: str, store: StoreSection) -> Found | None:
+    """Return what discovery finds about a profile's store, or None. The results are cached for each kind of store."""
+    if kind not in namespace.discovered:
+        namespace.discovered[kind] = _index_by_workload(KINDS[kind].discover(namespace, workloads(namespace)))
+    return namespace.discovered[kind].get(store.name)
 
 
-def _agreeing(found: Found | None, entry: object) -> list[Finding]:
-    """The profile may name a failover manager that `discover` does not recognise, and may miss a way in."""
-    if found is None:
+def _index_by_workload(components: Iterable[Found]) -> dict[str, Found]:
+    """Return the components, keyed by the Kubernetes names of their main workloads."""
+    by_name: dict[str, Found] = {}
+    for component in components:
+        if component.covers:
+            by_name.update(dict.fromkeys(component.covers[0].names, component))
+    return by_name
+
+
+def _describe_application(workload: DeclaredWorkload, container_name: str) -> Found:
+    """Describe a workload as an application, with the findings of the named container or else of its first."""
+    matching = (container for container in workload.containers if container["name"] == container_name)
+    container = next(matching, workload.containers[0])
+    application = Found("workloads", workload.name, "", {"container": container["name"]}, covers=[workload])
+    return replace(application, risks=mended(application, rules.check_application(workload, container)))
+
+
+def _findings_for_entry(component: Found | None, entry: object) -> list[Finding]:
+    """Return a discovered component's findings, adjusted to its entry in the profile.
+
+    The entry may name a failover manager that discovery does not recognise, which cancels the no-failover finding.
+    It may also omit an endpoint, which adds a finding.
+    """
+    if component is None:
         return []
-    agreed = (one for one in found.findings if not (one.rule is rules.NO_FAILOVER and getattr(entry, "failover", None)))
-    return [*agreed, *missed(found, entry)]
+    findings = [
+        finding
+        for finding in component.findings
+        if not (finding.rule is rules.NO_FAILOVER and getattr(entry, "failover", None))
+    ]
+    return [*findings, *missed(component, entry)]

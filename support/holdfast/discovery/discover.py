@@ -1,4 +1,4 @@
-"""`holdfast discover`: what a namespace holds, which risks can be seen already, and a profile to begin with."""
+"""`holdfast discover`: lists what runs in a namespace and its risky settings, and generates a first profile."""
 
 from __future__ import annotations
 
@@ -28,205 +28,264 @@ from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles import Profile
 
 _SECTIONS = ("workloads", *KINDS, "web")  # of a profile, in its order
-_HEAD = "# Written by `holdfast discover`. Change what is wrong. Every key: profile-reference.md in the manual."
+_HEADER = "# Written by `holdfast discover`. Review it before a run. profile-reference.md in the manual lists all keys."
 
 _UNKNOWN = ExitCode.UNKNOWN_SYSTEM
-_LISTED = 500  # names in one line
+_MAX_NAMES = 500  # names in one line
 _WIDTH = 120  # columns up to which an entry stands on one line
 
 
 @dataclass(frozen=True, slots=True)
 class Discovery:
-    """Everything that is known of a namespace without changing anything there."""
+    """The result of `holdfast discover` for one namespace."""
 
     namespace: str
-    context: str  # under which it was seen; empty: that of the pod in which this runs
+    context: str  # the kubeconfig context; empty when holdfast runs in a pod
     found: Sequence[Found]
     unread: Sequence[str]
     not_understood: Sequence[str] = ()  # names of workloads
 
     def lines(self) -> Iterator[str]:
-        """What there is, which risks can be seen, and what could not be seen."""
-        yield from (f"  {one.name}: {one.what}" for one in self.found)
-        risks = list(listing({one.name: one.findings for one in self.found}))
+        """Yield the printed summary: the components, their risks, and what could not be determined."""
+        blocked: list[str] = []
+        undetermined: list[str] = []
+        for component in self.found:
+            yield f"  {component.name}: {component.what}"
+            blocked.extend(f"  {component.name}: {warning}" for warning in component.shut_out)
+            undetermined.extend(f"  {component.name}: {item}" for item in component.unseen)
+        undetermined.extend(f"  {item}" for item in self.unread)
+        risks = list(listing({component.name: component.findings for component in self.found}))
         if self.not_understood:
-            yield f"Not understood, so not in the profile and not judged: {_some(self.not_understood)}."
-        partial = self.not_understood or self.unread or any(one.unseen or not one.section for one in self.found)
-        none = "No risk can be seen in what was understood." if partial else "No risk can be seen."
-        yield "Risks that can be seen already, each with the promises that it endangers:" if risks else none
-        yield from risks
+            yield f"Not recognised, so not in the profile and not checked: {_join_names(self.not_understood)}."
         if risks:
-            yield "With a profile, `holdfast profile check` names the command that proves each change."
-        if blocked := [f"  {one.name}: {what}" for one in self.found for what in one.shut_out]:
-            yield "Warning: where NetworkPolicies are enforced, nothing can be judged yet of these:"
+            yield "Risks in the configuration, each with the promises that it endangers:"
+            yield from risks
+            yield "Once you have a profile, `holdfast profile check` shows the command that verifies each fix."
+        elif self.not_understood or undetermined or any(not component.section for component in self.found):
+            yield "No risks were found in the parts that could be checked."
+        else:
+            yield "No risks were found."
+        if blocked:
+            yield "Warning: if NetworkPolicies are enforced, tests of these will be inconclusive:"
             yield from blocked
-        unseen = [f"  {one.name}: {what}" for one in self.found for what in one.unseen]
-        if unseen or self.unread:
-            yield "What could not be seen:"
-        yield from (*unseen, *(f"  {what}" for what in self.unread))
+        if undetermined:
+            yield "What could not be determined:"
+            yield from undetermined
 
     def profile(self) -> str:
-        """A profile with everything that one can describe, as YAML with comments."""
-        described = {section: [one for one in self.found if one.section == section] for section in _SECTIONS}
-        where = {"namespace": self.namespace} | ({"context": self.context} if self.context else {})
-        folders = [kind.promises or kind.section.noun for key, kind in KINDS.items() if described[key]]
-        promises = list(dict.fromkeys([*folders, *(["web"] if described["web"] else [])]))
+        """Return a profile for the discovered components, as YAML with comments."""
+        by_section: dict[str, list[Found]] = {}
+        for section in _SECTIONS:
+            by_section[section] = [component for component in self.found if component.section == section]
+        cluster = {"namespace": self.namespace}
+        if self.context:
+            cluster["context"] = self.context
+        folders = [kind.promises or kind.section.noun for key, kind in KINDS.items() if by_section[key]]
+        if by_section["web"]:
+            folders.append("web")
+        promises = list(dict.fromkeys(folders))
         lines = [
-            _HEAD,
-            _line("promises", promises, "" if promises else "none that is shipped applies: only your own features run"),
-            _line("cluster", where, "nothing is broken under another context" if self.context else ""),
+            _HEADER,
+            _yaml_line(
+                "promises", promises, "" if promises else "no shipped features apply, so only your own features run"
+            ),
+            _yaml_line("cluster", cluster, "faults are injected only in this context" if self.context else ""),
         ]
-        for section, entries in described.items():
-            lines += [f"{section}:"] if entries else []
-            for one in entries:
-                lines += _entry(one)
+        for section, components in by_section.items():
+            if components:
+                lines.append(f"{section}:")
+            for component in components:
+                lines += _entry_lines(component)
         return "\n".join([*lines, ""])
 
 
 def discover(cluster: Cluster, namespace: str, context: str, profile: Profile | None = None) -> Discovery:
-    """Reads a namespace within seconds and changes nothing.
+    """Find the stores, websites and workloads in a namespace, and their risks. This changes nothing.
 
     `profile` is one that was drafted from this namespace. Its journeys may show that pods hold data.
 
-    Raises Refusal when there is no such namespace, when it may not be read, or when nothing there is known.
+    Raises Refusal if the namespace does not exist, cannot be read, or contains nothing that holdfast recognises.
     """
     if not namespace.strip("."):
-        raise Refusal(f'"{namespace}" is no name of a namespace.', "Name one with -n.", ExitCode.USAGE)
-    around = read(cluster, namespace)
-    everything = workloads(around)
-    found = described(around, everything)
-    applications = {entry.name: entry for entry in found if entry.section == "workloads"}
+        raise Refusal(f'"{namespace}" is not a valid namespace name.', "Name one with -n.", ExitCode.USAGE)
+    snapshot = read(cluster, namespace)
+    all_workloads = workloads(snapshot)
+    components = described(snapshot, all_workloads)
+    applications = {entry.name: entry for entry in components if entry.section == "workloads"}
     assess_applications(
-        around, applications, profile if profile and applications.keys() <= profile.workloads.keys() else None
+        snapshot, applications, profile if profile and applications.keys() <= profile.workloads.keys() else None
     )
-    found = [with_pod_data(entry) for entry in found]
-    known = {(one.kind, name) for entry in found for one in entry.covers for name in one.names}
-    named = {entry.name for entry in found if not entry.covers}  # by a plugin that does not say what it covers
-    rest = [one.name for one in everything if (one.kind, one.name) not in known and one.name not in named]
-    if not any(one.section for one in found):
-        raise _nothing(cluster, around, found, rest)
-    asleep = ["on which nodes they run: they are asleep"] if any(one.asleep for one in everything) else []
-    asleep += (
-        [f"what is scaled to 0, and so not in the profile: {_some(idle)}"] if (idle := _scaled_to_zero(around)) else []
-    )
-    return Discovery(namespace, context, found, [*asleep, *web.unfollowed(around, found), *around.unread], rest)
+    components = [with_pod_data(entry) for entry in components]
+    known = _covered_workloads(components)
+    named = {entry.name for entry in components if not entry.covers}  # by a plugin that does not say what it covers
+    unrecognised = [
+        workload.name
+        for workload in all_workloads
+        if (workload.kind, workload.name) not in known and workload.name not in named
+    ]
+    if not any(component.section for component in components):
+        raise _nothing_found_error(cluster, snapshot, components, unrecognised)
+    undetermined: list[str] = []
+    if any(workload.asleep for workload in all_workloads):
+        undetermined.append("which nodes the pods run on, because holdfast has scaled them to zero")
+    if idle := _scaled_to_zero(snapshot):
+        undetermined.append(f"workloads that are scaled to 0, and so not in the profile: {_join_names(idle)}")
+    undetermined += [*web.unfollowed(snapshot, components), *snapshot.unread]
+    return Discovery(namespace, context, components, undetermined, unrecognised)
+
+
+def _covered_workloads(components: Iterable[Found]) -> set[tuple[str, str]]:
+    """Return the kind and name of every workload that belongs to one of these components."""
+    covered: set[tuple[str, str]] = set()
+    for component in components:
+        for workload in component.covers:
+            covered.update((workload.kind, name) for name in workload.names)
+    return covered
 
 
 def save(text: str, file: Path) -> None:
-    """Writes a new file. Raises Refusal USAGE when it is there already, or cannot be written."""
+    """Write the text to a new file. Raises Refusal if the file exists or cannot be written."""
     try:
         with file.open("x", encoding="utf-8") as stream:
             stream.write(text)
     except OSError as error:
-        sentence = f"{file} cannot be written ({error.strerror})."
-        raise Refusal(sentence, "Name another file with --output.", ExitCode.USAGE) from error
+        message = f"{file} cannot be written ({error.strerror})."
+        raise Refusal(message, "Name another file with --output.", ExitCode.USAGE) from error
 
 
-def described(around: Namespace, everything: Sequence[DeclaredWorkload]) -> list[Found]:
-    """Stores, then websites and other workloads. A duplicate name is made longer: a profile has each once."""
-    stores: list[tuple[str, Found]] = [
-        (kind.section.noun, one) for kind in KINDS.values() for one in kind.discover(around, everything)
-    ]
-    taken = {(one.kind, name) for _, entry in stores for one in entry.covers for name in one.names}
-    rest = [one for one in everything if not any(kind.runs(one) for kind in KINDS.values())]
-    foreign = {one: _other_store(one) for one in rest if (one.kind, one.name) not in taken}
-    stores += [("store", Found("", one.name, what, {}, covers=[one])) for one, what in foreign.items() if what]
-    programs = [one for one, what in foreign.items() if not what]
+def described(snapshot: Namespace, all_workloads: Sequence[DeclaredWorkload]) -> list[Found]:
+    """Classify the workloads, and return the stores, followed by the websites and other workloads.
+
+    Names in a profile must be unique, so a duplicate gets a suffix such as "database".
+    """
+    stores: list[tuple[str, Found]] = []  # each with its suffix
+    for kind in KINDS.values():
+        stores.extend((kind.section.noun, store) for store in kind.discover(snapshot, all_workloads))
+    covered = _covered_workloads(store for _, store in stores)
+    programs: list[DeclaredWorkload] = []
+    for workload in all_workloads:
+        if any(kind.runs(workload) for kind in KINDS.values()) or (workload.kind, workload.name) in covered:
+            continue
+        if description := _describe_unsupported_store(workload):
+            stores.append(("store", Found("", workload.name, description, {}, covers=[workload])))
+        else:
+            programs.append(workload)
     auxiliary = auxiliary_workloads(programs, [store for _, store in stores])
-    stores += [("auxiliary", description) for description in auxiliary.values()]
+    stores += [("auxiliary", component) for component in auxiliary.values()]
     programs = [program for program in programs if program not in auxiliary]
-    sites = [("program", one) for one in web.websites(around, programs)]
-    found: dict[str, Found] = {}
-    for word, one in (*sites, *stores):
-        name = one.name
-        while name in found:
-            name = f"{name} {word}"
-        found[name] = replace(one, name=name, risks=mended(one, one.findings))
-    named = list(found.values())
-    behind = named[len(sites) :]
-    front = with_uses(named[: len(sites)], [one for one in behind if one.section], everything)
-    return with_workers([*behind, *front], programs)
+    sites = [("program", component) for component in web.websites(snapshot, programs)]
+    by_name: dict[str, Found] = {}
+    for suffix, component in (*sites, *stores):
+        name = component.name
+        while name in by_name:
+            name = f"{name} {suffix}"
+        by_name[name] = replace(component, name=name, risks=mended(component, component.findings))
+    components = list(by_name.values())
+    backends = components[len(sites) :]
+    frontends = with_uses(components[: len(sites)], [store for store in backends if store.section], all_workloads)
+    return with_workers([*backends, *frontends], programs)
 
 
-def with_pod_data(found: Found) -> Found:
-    """Add the findings about an assessed application's data, and renew its advice so that it spares that data."""
-    data = pod_data_of(found.covers[0]) if found.covers else None
+def with_pod_data(application: Found) -> Found:
+    """Add the findings about data inside an application's pods, and rebuild its fixes so that they keep that data."""
+    data = pod_data_of(application.covers[0]) if application.covers else None
     if data is None or not (data.findings or data.has_persistent_volume):
-        return found
-    return replace(found, risks=[*data.findings, *mended(found, found.findings)])
+        return application
+    return replace(application, risks=[*data.findings, *mended(application, application.findings)])
 
 
-def _other_store(one: DeclaredWorkload) -> str:
-    """What it is, if it is a store or a broker for which no plugin is installed."""
-    container = one.containers[0]
-    image, aside = program_of(container).split()[0], pattern("web.no_pages").search
-    ports = {its["containerPort"] for its in container.get("ports", []) if not aside(its.get("name", ""))}
-    for title, signs in hint("other_stores").items():
-        by_port = ports.intersection(signs.get("ports", ())) and not pattern("any.helpers").search(image)
-        if by_port or re.fullmatch(signs["image"], image):
-            return f"a store or broker that holdfast does not know ({title}), and never stops"
+def _describe_unsupported_store(workload: DeclaredWorkload) -> str:
+    """Return a description if the workload is a store or broker for which no plugin is installed, and otherwise ""."""
+    container = workload.containers[0]
+    image, is_admin_port = program_of(container).split()[0], pattern("web.no_pages").search
+    ports = {port["containerPort"] for port in container.get("ports", []) if not is_admin_port(port.get("name", ""))}
+    for title, signature in hint("other_stores").items():
+        by_port = ports.intersection(signature.get("ports", ())) and not pattern("any.helpers").search(image)
+        if by_port or re.fullmatch(signature["image"], image):
+            return f"a store or broker that holdfast does not support ({title}), so it is not tested"
     return ""
 
 
-def _some(names: Sequence[str]) -> str:
-    return ", ".join(names[:_LISTED]) + (f" and {len(names) - _LISTED} more" if names[_LISTED:] else "")
+def _join_names(names: Sequence[str]) -> str:
+    """Join names with commas. A very long list ends in "and N more"."""
+    return ", ".join(names[:_MAX_NAMES]) + (f" and {len(names) - _MAX_NAMES} more" if names[_MAX_NAMES:] else "")
 
 
-def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found], rest: Sequence[str]) -> Refusal:
-    name, idle = around.name, _scaled_to_zero(around)
-    scale_up = f"Scaled to 0, and so left out: {_some(idle)}. Scale up what is to be tested." if idle else ""
-    if around.silent:
-        sentence = f"The namespace {name} could not be read ({'; '.join(around.unread)})."
-        return Refusal(sentence, "Try again when the API server is less busy.", ExitCode.NO_PLATFORM)
-    if found or rest:
-        lines = [f"{one.name} is {one.what}" for one in found] + [f"could not read {one}" for one in around.unread]
-        told = "; ".join([*lines, *([f"not understood: {_some(rest)}"] if rest else [])])
-        return Refusal(f"In the namespace {name} is nothing that a profile can describe: {told}.", scale_up, _UNKNOWN)
-    if around.unread:
-        sentence = f"The namespace {name} could not be read ({'; '.join(around.unread)})."
-        return Refusal(sentence, "Use an account that may read it.", ExitCode.MISSING_RIGHT)
+def _nothing_found_error(
+    cluster: Cluster, snapshot: Namespace, components: Sequence[Found], unrecognised: Sequence[str]
+) -> Refusal:
+    """Return the error for a namespace from which no profile can be generated, with the most likely reason."""
+    name, idle = snapshot.name, _scaled_to_zero(snapshot)
+    scale_up = (
+        f"Scaled to 0, and so left out: {_join_names(idle)}. Scale up the workloads that you want to test."
+        if idle
+        else ""
+    )
+    if snapshot.silent:
+        message = f"The namespace {name} could not be read ({'; '.join(snapshot.unread)})."
+        return Refusal(message, "Try again when the API server is less busy.", ExitCode.NO_PLATFORM)
+    if components or unrecognised:
+        details = [f"{component.name} is {component.what}" for component in components]
+        details += [f"could not read {problem}" for problem in snapshot.unread]
+        if unrecognised:
+            details.append(f"not recognised: {_join_names(unrecognised)}")
+        message = f"The namespace {name} contains nothing that a profile can describe: {'; '.join(details)}."
+        return Refusal(message, scale_up, _UNKNOWN)
+    if snapshot.unread:
+        message = f"The namespace {name} could not be read ({'; '.join(snapshot.unread)})."
+        return Refusal(message, "Use an account that may read it.", ExitCode.MISSING_RIGHT)
     try:
         cluster.get("namespaces", name)
     except NotFound:
-        close = difflib.get_close_matches(name, _namespaces(cluster), n=1)
-        remedy = f'Did you mean "{close[0]}"?' if close else "`holdfast kubectl get namespaces` lists those there are."
+        close = difflib.get_close_matches(name, _list_namespaces(cluster), n=1)
+        remedy = f'Did you mean "{close[0]}"?' if close else "List them with `holdfast kubectl get namespaces`."
         return Refusal(f'There is no namespace "{name}" in the context {cluster.context}.', remedy, ExitCode.USAGE)
     except ApiError:  # an account that may not read namespaces may still know its own
         pass
     known = ", ".join(f"no {title}" for title in (*(kind.title for kind in KINDS.values()), "website"))
-    sentence = f"In the namespace {name} runs nothing that holdfast knows: {known}."
-    return Refusal(sentence, scale_up, _UNKNOWN)
+    message = f"The namespace {name} contains nothing that holdfast recognises: {known}."
+    return Refusal(message, scale_up, _UNKNOWN)
 
 
-def _scaled_to_zero(around: Namespace) -> list[str]:
-    bodies = (*around.all("deployments"), *around.all("statefulsets"))
-    return [one.name for one in (DeclaredWorkload(around, "", body) for body in bodies) if not one.size]
+def _scaled_to_zero(snapshot: Namespace) -> list[str]:
+    """Return the names of the Deployments and StatefulSets that have zero replicas."""
+    bodies = (*snapshot.all("deployments"), *snapshot.all("statefulsets"))
+    return [
+        workload.name for workload in (DeclaredWorkload(snapshot, "", body) for body in bodies) if not workload.size
+    ]
 
 
-def _namespaces(cluster: Cluster) -> Iterable[str]:
+def _list_namespaces(cluster: Cluster) -> Iterable[str]:
+    """Return the names of all namespaces, or an empty list if they cannot be listed."""
     try:
         return [str(body["metadata"]["name"]) for body in cluster.list("namespaces")]
     except ApiError:
         return []
 
 
-def _entry(one: Found) -> Iterator[str]:
-    """An entry of a section: on one line where it fits there and needs no comments."""
-    short = f"  {_line(one.name, dict(one.entry))}"
-    if not any(one.comments.values()) and len(short) <= _WIDTH:
+def _entry_lines(component: Found) -> Iterator[str]:
+    """Yield the YAML lines of a component's profile entry. A short entry without comments takes one line."""
+    short = f"  {_yaml_line(component.name, dict(component.entry))}"
+    if not any(component.comments.values()) and len(short) <= _WIDTH:
         yield short
         return
-    yield f"  {_flow(one.name)}:"
-    for key, value in one.entry.items():
-        comment = one.comments.get(key, "")
-        line = f"    {_line(key, value, comment)}"
-        yield from [line] if len(line) <= _WIDTH or not comment else [f"    # {comment}", f"    {_line(key, value)}"]
+    yield f"  {_flow_yaml(component.name)}:"
+    for key, value in component.entry.items():
+        comment = component.comments.get(key, "")
+        line = f"    {_yaml_line(key, value, comment)}"
+        if len(line) <= _WIDTH or not comment:
+            yield line
+        else:
+            yield f"    # {comment}"
+            yield f"    {_yaml_line(key, value)}"
 
 
-def _line(key: str, value: Any, comment: str = "") -> str:
-    return f"{_flow(key)}: {_flow(value)}" + (f"  # {' '.join(comment.split())}" if comment else "")
+def _yaml_line(key: str, value: Any, comment: str = "") -> str:
+    """Return `key: value` as one line of YAML, with an optional comment."""
+    return f"{_flow_yaml(key)}: {_flow_yaml(value)}" + (f"  # {' '.join(comment.split())}" if comment else "")
 
 
-def _flow(value: Any) -> str:
-    """As an item of a list: as a key, PyYAML would give a long name a line of its own."""
+def _flow_yaml(value: Any) -> str:
+    """Return a value as single-line YAML."""
+    # Dump it as a list item: as a key, a long name would get a line of its own.
     return yaml.safe_dump([value], default_flow_style=True, width=sys.maxsize, sort_keys=False).strip()[1:-1]

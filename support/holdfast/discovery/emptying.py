@@ -1,4 +1,4 @@
-"""Keeps advice from emptying or splitting the data in the pods of a store or an application."""
+"""Makes sure that a suggested fix does not silently delete or split the data in a workload's pods."""
 
 from __future__ import annotations
 
@@ -14,31 +14,33 @@ from holdfast.findings.finding import Rule
 from holdfast.scenario.guards.pod_data.evidence import PodData
 
 
-def guarded(one: DeclaredWorkload, data: Data | None, rule: Rule, changes: Sequence[Change]) -> Sequence[Change]:
+def guarded(workload: DeclaredWorkload, data: Data | None, rule: Rule, changes: Sequence[Change]) -> Sequence[Change]:
     """Return the changes in a form that is safe for the workload's data.
 
-    A change that empties a store stands between the commands that save and restore its data. Where those are not
-    known, as for any application, nothing is left to paste.
+    A change that would empty a store is wrapped in commands that save and restore its data. If those are not known, as
+    for any application, the change is described in words, without a command to paste.
     """
-    if data is None and (pod_data := pod_data_of(one)):
-        return [_guard_application(one, pod_data, rule, change) for change in changes]
-    return [_guard_store(one, data, rule, change) for change in changes]
+    if data is None and (pod_data := pod_data_of(workload)):
+        return [_guard_application(workload, pod_data, rule, change) for change in changes]
+    return [_guard_store(workload, data, rule, change) for change in changes]
 
 
 def _guard_store(workload: DeclaredWorkload, data: Data | None, rule: Rule, change: Change) -> Change:
+    """Return the change, with a warning and backup steps added if it would delete the store's data."""
     if not _empties_store(data, rule, change):
         return change
     warning = (
-        f"THIS EMPTIES {workload.name}: its data is on no persistent volume, and the change below replaces its pods."
+        f"THIS EMPTIES {workload.name}: its data is not on a persistent volume, and the change below replaces its pods."
     )
     if data and data.save and len(workload.pods) == workload.size == 1:
         save, restore = _save_and_restore(workload, data, warning)
         return replace(change, before=(save, *change.before), after=(restore, *change.after))
-    back_up = Change(f"{warning} Back it up first, and try the restore; no command for that is known here.")
+    back_up = Change(f"{warning} Back it up first, and test the restore; holdfast cannot suggest a command for that.")
     return Change(change.without_copy, before=(back_up,))
 
 
 def _empties_store(data: Data | None, rule: Rule, change: Change) -> bool:
+    """Return whether applying the change would delete the store's data."""
     if rules.wants_volume(rule):  # a new volume begins empty
         return True
     if data is None or data.lasts:
@@ -48,6 +50,7 @@ def _empties_store(data: Data | None, rule: Rule, change: Change) -> bool:
 
 
 def _guard_application(workload: DeclaredWorkload, data: PodData, rule: Rule, change: Change) -> Change:
+    """Return the change, with a warning or without its command if it could lose or split an application's data."""
     in_words = change.without_copy
     if rule.fix_adds_pods and (reason := _why_not_scalable(workload, data, rule)):
         return Change(
@@ -83,25 +86,34 @@ def _why_not_scalable(workload: DeclaredWorkload, data: PodData, rule: Rule) -> 
     return ""
 
 
-def _save_and_restore(one: DeclaredWorkload, data: Data, warning: str) -> tuple[Change, Change]:
-    """`set -C`: pasted once more, the first must not overwrite the only copy."""
-    space, target, file = one.around.name, f"{one.kind.lower()}/{one.name}", f"{one.name}.{data.suffix}"
+def _save_and_restore(workload: DeclaredWorkload, data: Data, warning: str) -> tuple[Change, Change]:
+    """Return the step that backs a store up before a change, and the step that restores it afterwards.
+
+    The backup uses `set -C`, so that pasting it a second time cannot overwrite the only copy.
+    """
+    namespace, target, file = (
+        workload.around.name,
+        f"{workload.kind.lower()}/{workload.name}",
+        f"{workload.name}.{data.suffix}",
+    )
     shell = ("-c", data.container, "--", "sh", "-c")
-    save = kubectl(space, "exec", one.pods[0]["metadata"]["name"], *shell, data.save)
-    restore = kubectl(space, "exec", "-i", target, *shell, data.restore)
-    waits = "" if one.body["spec"].get("updateStrategy", {}).get("type") == "OnDelete" else "rollout"
+    save = kubectl(namespace, "exec", workload.pods[0]["metadata"]["name"], *shell, data.save)
+    restore = kubectl(namespace, "exec", "-i", target, *shell, data.restore)
+    wait = ""
+    if workload.body["spec"].get("updateStrategy", {}).get("type") != "OnDelete":
+        wait = kubectl(namespace, "rollout", "status", target)
     return (
         Change(
-            f'{warning} Stop what writes to it, and save the data. Go on only if this prints "saved":',
+            f'{warning} Stop all writers, and save the data. Continue only if this prints "saved":',
             all_of(f"(set -C; umask 077; {save} > {file})", f"test -s {file}", "echo saved"),
             recipe="save-and-restore",
-            in_words=f"{warning} Stop what writes to it, back it up, and try the restore first.",
+            in_words=f"{warning} Stop all writers, back it up, and test the restore first.",
         ),
         Change(
-            f"When the new pod runs, bring the data back. This replaces what {one.name} holds by then{data.remark}. "
-            f"Keep {file} out of git, and delete it once the pod is ready and you have seen your data:",
-            all_of(f"test -s {file}", waits and kubectl(space, waits, "status", target), f"{restore} < {file}"),
+            f"When the new pod runs, restore the data. This replaces what {workload.name} holds by then{data.remark}. "
+            f"Keep {file} out of git, and delete it once the pod is ready and you have checked your data:",
+            all_of(f"test -s {file}", wait, f"{restore} < {file}"),
             recipe="save-and-restore",
-            in_words=f"When the new pod runs, restore the backup into {one.name}.",
+            in_words=f"When the new pod runs, restore the backup into {workload.name}.",
         ),
     )

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from holdfast.discovery.hints import pattern
 
 _SECTION = re.compile(r"(?m)^[ \t]*(global|defaults|listen|frontend|backend|resolvers|userlist|peers)\b[ \t]*(\S*)")
-_BOUND = re.compile(r"(?m)^\s*bind\s+\S*:(\d+)")
+_BIND_PORT = re.compile(r"(?m)^\s*bind\s+\S*:(\d+)")
 _BACKEND = re.compile(r"(?m)^\s*(?:default_backend|use_backend)\s+(\S+)")
 _SERVER = re.compile(r"(?m)^\s*server(?:-template\s+\S+)?\s+\S+\s+(\S+):(\d+)(.*)")
 _QUOTED_SERVER = re.compile(r'(?m)^([ \t]*server(?:-template)?[ \t][^"\n]*)"([^"\s]*)"')
@@ -18,64 +18,79 @@ _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)\})")
 
 @dataclass(frozen=True, slots=True)
 class Bound:
-    """What stands behind one of its ports."""
+    """The backend servers behind one port that HAProxy listens on."""
 
     for_writes: bool
     hosts: frozenset[str]
-    notices_s: float = 0.0  # until its health checks have followed a change of roles; 0: it has none
+    notices_s: float = 0.0  # how long its health checks take to detect a failover; 0 if it has none
 
 
 def with_plain_addresses(text: str, variables: Mapping[str, str]) -> str:
-    """Unquotes the servers' addresses and expands their variables, as HAProxy does. An unknown variable stays."""
+    """Unquote the server addresses in a HAProxy configuration, and expand the known variables in them."""
 
-    def plain(line: re.Match[str]) -> str:
-        return line[1] + _VARIABLE.sub(lambda one: variables.get(one[1] or one[2]) or one[0], line[2])
+    def expand_server_line(line: re.Match[str]) -> str:
+        return line[1] + _VARIABLE.sub(lambda match: variables.get(match[1] or match[2]) or match[0], line[2])
 
-    return _QUOTED_SERVER.sub(plain, text)
+    return _QUOTED_SERVER.sub(expand_server_line, text)
 
 
 def bound_ports(files: Iterable[str], ports: Collection[int], checks: re.Pattern[str]) -> dict[int, Bound]:
-    """Empty when none of the files is such a configuration. A section ends with its file: scripts may lie beside it.
+    """Return the backends behind each port that HAProxy binds. It is empty if no file is a HAProxy configuration.
 
-    `ports`: those of the store's members. `checks`: a health check that only this kind of store is given.
+    `ports` are those of the store's members. `checks` matches the health checks that are specific to this kind of
+    store.
     """
-    split = (_SECTION.split(text)[1:] for text in files)
-    sections = [one for parts in split for one in zip(parts[::3], parts[1::3], parts[2::3], strict=True)]
+    sections: list[tuple[str, str, str]] = []
+    for text in files:  # a section ends with its file, because the next file may be a script
+        parts = _SECTION.split(text)[1:]
+        sections.extend(zip(parts[::3], parts[1::3], parts[2::3], strict=True))
     backends = {name: body for kind, name, body in sections if kind in ("backend", "listen")}
     defaults = "".join(body for kind, _, body in sections if kind == "defaults")
-    found: dict[int, Bound] = {}
-    for name, body in ((name, body) for kind, name, body in sections if kind in ("listen", "frontend")):
-        behind = {name: body, **{its: backends.get(its, "") for its in _BACKEND.findall(body)}}
-        writes = any(
-            (checks.search(lines) or any(int(port) in ports for _, port, _ in _SERVER.findall(lines)))
-            and _leads_to_primary(f"{name} {its}".replace("_", "-").lower(), lines, defaults)
-            for its, lines in behind.items()
-        )
-        hosts = frozenset(host for lines in behind.values() for host, _, _ in _SERVER.findall(lines))
-        notices = max(_notices_s(lines, defaults) for lines in behind.values())
-        found |= {int(port): Bound(writes, hosts, notices) for port in _BOUND.findall(body)}
-    return found
+    by_port: dict[int, Bound] = {}
+    for kind, name, body in sections:
+        if kind not in ("listen", "frontend"):
+            continue
+        used_sections = {name: body, **{backend: backends.get(backend, "") for backend in _BACKEND.findall(body)}}
+        for_writes = False
+        hosts: set[str] = set()
+        for backend, lines in used_sections.items():
+            servers = _SERVER.findall(lines)
+            hosts.update(host for host, _, _ in servers)
+            serves_store = checks.search(lines) or any(int(port) in ports for _, port, _ in servers)
+            if serves_store and _leads_to_primary(f"{name} {backend}".replace("_", "-").lower(), lines, defaults):
+                for_writes = True
+        delay = max(_detection_delay_s(lines, defaults) for lines in used_sections.values())
+        by_port |= {int(port): Bound(for_writes, frozenset(hosts), delay) for port in _BIND_PORT.findall(body)}
+    return by_port
 
 
-def _notices_s(lines: str, defaults: str) -> float:
-    """By its first server. HAProxy checks every 2 s, and changes its mind after 3 failures or 2 successes."""
+def _detection_delay_s(lines: str, defaults: str) -> float:
+    """Return the seconds that a backend's health checks need to detect a failover, or 0 if it has none.
+
+    Only its first server is read. By default, HAProxy checks every 2 s, and needs 3 failures or 2 successes.
+    """
     servers = [options for *_, options in _SERVER.findall(lines)[:1]]
     options = " ".join([*re.findall(r"default-server(.*)", defaults + lines), *servers])
-    said = dict(re.findall(r"\b(inter|fastinter|fall|rise)\s+(\d+(?:ms|s|m)?)\b", options))
+    timing = dict(re.findall(r"\b(inter|fastinter|fall|rise)\s+(\d+(?:ms|s|m)?)\b", options))
     if not servers or "check" not in options.split():
         return 0.0
-    usual = _seconds(said.get("inter", "2s"))
-    times = max(int(re.sub(r"\D", "", said.get(name, default))) for name, default in (("fall", "3"), ("rise", "2")))
-    return usual + (times - 1) * (_seconds(said["fastinter"]) if "fastinter" in said else usual)
+    interval = _parse_duration(timing.get("inter", "2s"))
+    checks = max(int(re.sub(r"\D", "", timing.get(name, default))) for name, default in (("fall", "3"), ("rise", "2")))
+    return interval + (checks - 1) * (_parse_duration(timing["fastinter"]) if "fastinter" in timing else interval)
 
 
-def _seconds(time: str) -> float:
+def _parse_duration(time: str) -> float:
+    """Convert a HAProxy time such as "2s" into seconds. A number without a unit is in milliseconds."""
     number = time.rstrip("ms")
     return int(number) * {"s": 1.0, "m": 60.0}.get(time.removeprefix(number), 0.001)
 
 
 def _leads_to_primary(names: str, lines: str, defaults: str) -> bool:
-    """Not if a check or its name asks for replicas, nor if it spreads over servers among which nothing chooses."""
+    """Return whether the HAProxy backend with the configuration `lines` sends connections only to the primary.
+
+    It does not if its health check or one of its `names` indicates replicas, or if it balances over several servers
+    regardless of their roles.
+    """
     if pattern("any.checks_for_replicas").search(lines) or any(map(pattern("any.for_reads").fullmatch, names.split())):
         return False
     active = {host for host, _, options in _SERVER.findall(lines) if "backup" not in options.split()}

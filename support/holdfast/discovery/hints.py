@@ -1,4 +1,4 @@
-"""Reads hints.yaml."""
+"""Reads hints.yaml, which holds the patterns by which discovery recognises images, charts and operators."""
 
 from __future__ import annotations
 
@@ -12,27 +12,28 @@ import yaml
 
 
 @cache
-def _all() -> Mapping[str, Any]:
-    found: Mapping[str, Any] = yaml.safe_load(Path(__file__).with_name("hints.yaml").read_text(encoding="utf-8"))
-    return found
+def _load_hints() -> Mapping[str, Any]:
+    hints: Mapping[str, Any] = yaml.safe_load(Path(__file__).with_name("hints.yaml").read_text(encoding="utf-8"))
+    return hints
 
 
 def hint(path: str) -> Any:
-    """The entry at <section> or <section>.<key>."""
+    """Return the value in hints.yaml at `<section>` or `<section>.<key>`."""
     section, _, key = path.partition(".")
-    return _all()[section][key] if key else _all()[section]
+    return _load_hints()[section][key] if key else _load_hints()[section]
 
 
 @cache
 def pattern(path: str) -> re.Pattern[str]:
+    """Return the compiled regular expression at `<section>.<key>` in hints.yaml."""
     return re.compile(hint(path), re.MULTILINE)
 
 
 def named_in(path: str, text: str) -> str:
-    """The first name of such a table whose pattern is found in a text; empty when none is."""
-    return next((name for name, words in hint(path).items() if re.search(words, text)), "")
+    """Look up a table of names and patterns in hints.yaml. Return the first name whose pattern is in `text`, or ""."""
+    return next((name for name, regex in hint(path).items() if re.search(regex, text)), "")
 
 
 def is_role(label: str) -> bool:
-    """Whether a controller sets this label at run time."""
+    """Return whether this label key holds a pod's role, such as primary, which a controller sets at run time."""
     return bool(pattern("any.role_labels").fullmatch(label))

@@ -1,5 +1,5 @@
-# Everything that `holdfast discover` knows of particular images, charts and operators. These are hints for a first
-# profile, never grounds for a verdict. Texts are regular expressions; in a list, the first that fits counts.
+# What `holdfast discover` knows about particular images, charts and operators. These hints only shape a first profile,
+# and never decide a verdict. Strings are regular expressions. In a list, the first match wins.
 
 any:
   # Programs that may be named after a store or listen on its port, but are not one.
@@ -19,23 +19,23 @@ any:
   for_writes: primary|master|leader|writ|\brw\b
   # HAProxy's checks that a replica passes: Patroni's pages, and Redis's INFO.
   checks_for_replicas: '(httpchk|http-check send).*/(replica|read-only|standby|a?sync|quorum|health|liveness|readiness)|expect\s+r?string\s+role:slave'
-  # Those that can tell the primary from a replica.
+  # HAProxy's checks that can tell the primary from a replica.
   checks_for_role: 'httpchk|role:|send-binary|external-check|agent-check|use-server'
-  # What stands before the host to which a pooler passes connections on.
+  # The text that precedes a pooler's upstream host.
   upstream: '^(?:PG|POSTGRES(?:QL)?_|DB_|DATABASES?_|REDIS_)HOST=|\bhost='
-  # Programs that pass any TCP connection on.
+  # Generic TCP proxies.
   proxies: {HAProxy: haproxy, Envoy: envoy, socat: socat}
-  # Variables by which a workload is only a replica of another: Bitnami, sclorg.
+  # Variables that mark a workload as a replica of another: Bitnami, sclorg.
   replication_mode: .*REPLICATION_MODE
   # Labels that the workloads of one release share.
   release_labels: app\.kubernetes\.io/instance|release|app|cluster-name|.*/cluster
 
 # Stores outside the cluster. Each technology has the keys from `title` to `client_passwords`.
 outside:
-  other_ports: [26379]  # beside those of `other_stores`: a Sentinel is no store
-  # Found in the name of a variable or a key: its value is never read.
+  other_ports: [26379]  # in addition to those in `other_stores`: a Sentinel is not a store
+  # Names of variables and keys whose values are never read.
   secrets: (?i)pass(word|wd|\b|_)|pwd|secret|token|auth(\b|_)|_key\b
-  # Found in the name of a variable or a Service: it is named after a store, but is none.
+  # Names of variables and Services that mention a store, but are not one.
   others: (?i)sentinel|exporter|admin|metrics|insight|commander|postgrest
   # Keys beside a host whose values name the technology.
   engines: [engine, adapter, driver, connection, type, client, dialect, vendor]
@@ -43,19 +43,19 @@ outside:
   readers: \.cluster-ro-|^replica\.|-ro\.
   sharded: (^|\.)clustercfg\.
   for_reads: (?i)(^|[_-])(ro|read|reader|read_?only|replicas?|slave|standby)([_-]|$)
-  # Labels of a host that make no name for it.
+  # DNS labels that are too generic to name a store after.
   roles: master|primary|replica|clustercfg
   # Variables that usually hold a whole address.
   urls: (.*_)?(DATABASE|DB|POSTGRES(QL)?|PG|REDIS|VALKEY|CACHE|DATASOURCE)_?(URL|URI|DSN|HOST)
 
 web:
-  # Names of ports at which no customer gets a page.
+  # Names of ports that do not serve pages to customers.
   no_pages: metric|prom|stats|monitor|telemetry|admin|mgmt|management|health|debug|pprof|probe|webhook|grpc|h2c
   pages: http|web|www|^ui$
   usual_ports: [80, 3000, 8000, 8080]
 
 workers:
-  # Found in the command -> the job queue.
+  # Job queue -> the pattern of its worker's command.
   commands:
     Celery: 'celery\b(.|\\\n)*(?<!-A)(?<!--app)\sworker(?![\w.:-])'  # `-A worker` names the application
     RQ: '\brq\s*worker'
@@ -69,11 +69,11 @@ workers:
     Delayed Job: 'jobs:work\b'
     Laravel: 'artisan\s+(queue:(work|listen)|horizon)'
     Symfony Messenger: 'messenger:consume'
-  # Found in the name of the workload, its image or container, or in the command; and what speaks against it.
+  # A workload is a worker if its name, image, container or command matches `names`, but not `others`.
   names: '(?<![a-z])(?<!--)(workers?|consumers?|sidekiq|celery(worker)?)(?![a-z])'
   others: 'beat|flower|scheduler|exporter|cron|gunicorn|uvicorn|nginx'
 
-# Stores and brokers that holdfast does not know, and never takes for a website: the image's name, and ports.
+# Unsupported stores and brokers, by image name and port, so that they are not mistaken for websites.
 other_stores:
   etcd: {image: etcd, ports: [2379]}
   an AMQP broker: {image: lavinmq|qpid.*, ports: [5672]}
@@ -111,9 +111,9 @@ postgres:
   tls_schemes: ""
   password_alone: false  # whether a single word before the @ of a URL is the password
   dsn_keys: [dbname, sslmode]
-  foreign_dsn: 'mysql:'  # how one with those keys begins that is another technology's
+  foreign_dsn: 'mysql:'  # the prefix of another technology's DSN that has the same keys
   client_passwords: ['PGPASSWORD', '(.*_)?(POSTGRES(QL)?|PG)_PASS(WORD)?', '(.*_)?(DB|DATABASE|DATASOURCE)_PASS(WORD)?']
-  # The image's name, then the container's, then its command.
+  # Matched against "<image name> <container name> <command>".
   servers: >-
     ^(postgres(ql)?(-\d+(-\w+)?)?|postgis|spilo(-\d+)?|timescaledb(-ha)?|pgvector|patroni|postgresql-repmgr|crunchy-postgres\S*|pg_auto_failover)\s
   # Variables, with or without _FILE. A superuser's comes first.
@@ -126,7 +126,7 @@ postgres:
   without_password: {POSTGRES_HOST_AUTH_METHOD: trust, ALLOW_EMPTY_PASSWORD: "yes"}
   # Secrets of operators that no pod of the database refers to: PGO and Percona, KubeDB, StackGres, KubeBlocks.
   secrets: [.*-pguser-postgres, .*-pguser-.*, .*-(auth|superuser|account-postgres)]
-  # Found in the image, the owner's kind, the names of variables or the configuration -> the manager's name.
+  # Failover manager -> a pattern in the image, the owner's kind, the variables' names or the configuration.
   managers:
     repmgr: repmgr
     Stolon: stolon|STKEEPER_
@@ -139,7 +139,7 @@ postgres:
   # HAProxy's checks of a member, and names of a proxy's port.
   checks: 'pgsql-check|(httpchk|http-check send).*/(primary|master|leader|read-write)\b'
   port_names: (tcp-)?(postgres(ql)?|pgsql|psql|pg)(-.*)?
-  # Variables that name the only user whom a pooler lets pass.
+  # Variables that name the only user that a pooler accepts.
   pooler_users: PGPOOL_POSTGRES_USERNAME|POSTGRESQL_USERNAME|DB_USER
 
 redis:
@@ -157,7 +157,7 @@ redis:
   passwords:
     - (REDIS|VALKEY|KEYDB)_PASSWORD|DFLY_(requirepass|PASSWORD)|REQUIREPASS
     - AUTH|(REDIS|VALKEY)CLI_AUTH|(REDIS|VALKEY)_(MASTER_|PRIMARY_)?PASS(WORD)?
-  # redis-ha and others have one for the Sentinels; Bitnami gives them the servers'.
+  # redis-ha and others have a separate Sentinel password; Bitnami reuses the servers'.
   sentinel_passwords:
     - SENTINELAUTH|(REDIS_|VALKEY_)?SENTINEL_PASS(WORD)?
     - (REDIS|VALKEY)_PASSWORD
@@ -166,7 +166,7 @@ redis:
   replicas_each: (?:REDIS|VALKEY)_CLUSTER_REPLICAS="?(\d+)
   master_name: MASTER_(?:NAME|SET|GROUP|GROUP_NAME)="?([\w.-]+)"?$|PRIMARY_SET="?([\w.-]+)"?$
   tls: (REDIS|VALKEY)(_SENTINEL)?_TLS_ENABLED=yes|TLS_MODE=true|^\s*port\s+0\s*$
-  # In the command alone: scripts have such options for redis-cli, also where TLS is off.
+  # Matched only against the command: scripts pass such options to redis-cli even when TLS is off.
   tls_arguments: ^(?!.*-cli\b).*(--port[\s=]+0\b|--tls(=true)?(\s|$))
   without_password: ^ALLOW_EMPTY_PASSWORD=yes$
   # Names of files that only the Sentinel reads, and only the server, where both mount one ConfigMap.
@@ -177,7 +177,7 @@ redis:
   checks: redis-check|role:master
   port_names: (tcp-)?(redis|valkey)(-.*)?
 
-# Only for those outside the cluster; the rest is in its own discovery.py.
+# Only for external MySQL. The patterns for MySQL in the cluster are in stores/mysql/discovery.py.
 mysql:
   title: MySQL
   port: 3306

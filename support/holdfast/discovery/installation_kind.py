@@ -1,4 +1,4 @@
-"""The kinds of installation for which findings/tried.yaml records that a fix has been tried."""
+"""Classifies installations. findings/tried.yaml records on which kinds of installation each fix has been tested."""
 
 from __future__ import annotations
 
@@ -14,24 +14,25 @@ from holdfast.findings.change import Change
 
 @cache
 def _traits() -> dict[str, dict[str, list[str]]]:
+    """Load installation_kind.yaml, which lists the failover managers and image vendors of each kind of store."""
     return dict(yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8")))
 
 
-def kind_of(found: Found) -> str:
+def kind_of(component: Found) -> str:
     """Name the kind of installation, such as "application Deployment", "single redis" or "postgres with patroni"."""
-    if not found.covers:
-        return f"external {found.section}"
-    workload = found.covers[0]
-    traits = _traits().get(found.section, {})
-    managers = [key for key in traits.get("managers", ()) if key in found.entry]
-    if found.section == "workloads":
+    if not component.covers:
+        return f"external {component.section}"
+    workload = component.covers[0]
+    traits = _traits().get(component.section, {})
+    managers = [key for key in traits.get("managers", ()) if key in component.entry]
+    if component.section == "workloads":
         kind = f"application {workload.kind}"
     elif managers:
-        kind = f"{found.section} with {managers[0]}"
+        kind = f"{component.section} with {managers[0]}"
     elif workload.size == 1:
-        kind = f"single {found.section}"
+        kind = f"single {component.section}"
     else:
-        kind = f"replicated {found.section}"
+        kind = f"replicated {component.section}"
     images = " ".join(container.get("image", "") for container in workload.containers)
     for vendor in traits.get("vendors", ()):
         if vendor in images:
@@ -42,7 +43,7 @@ def kind_of(found: Found) -> str:
 
 
 def meant_for(installation: str, change: Change) -> Change:
-    """Name the kind of installation in a change and in the steps around it, unless they name a narrower one."""
+    """Label a change and its before and after steps with a kind of installation, unless they already have one."""
     return replace(
         change,
         installation=change.installation or installation,

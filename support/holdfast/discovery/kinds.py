@@ -1,4 +1,4 @@
-"""The kinds of stores, as far as `holdfast discover` asks them."""
+"""The registry of store plugins, typed with the members that discovery uses."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast.profiles import stores
 
 
 class DiscoveringKind(stores.SectionKind, Protocol):
-    """`holdfast.failover.store.Kind` explains the fields."""
+    """The members of a store plugin that discovery uses. `holdfast.failover.store.Kind` explains them."""
 
     promises: str
     runs: Callable[[DeclaredWorkload], object]

@@ -27,14 +27,14 @@ _KINDS = (
     *(*_WORKLOADS, "pods", "services", "configmaps", "endpoints"),
     *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "replicasets", "networkpolicies"),
 )
-_OF_STORES = (*_WORKLOADS, "replicasets", "pods", "services", "configmaps", "endpoints", "poddisruptionbudgets")
+_STORE_KINDS = (*_WORKLOADS, "replicasets", "pods", "services", "configmaps", "endpoints", "poddisruptionbudgets")
 _ROUTES = ("httproutes", "ingressroutes", "routes")  # custom resources
-_ENTRANCE, _CLASSES = "entrance", "ingressclasses"
+_INGRESS_PODS, _CLASSES = "entrance", "ingressclasses"
 
 
 @dataclass(frozen=True)
 class Namespace:
-    """The objects of one namespace."""
+    """A snapshot of the Kubernetes objects in one namespace."""
 
     name: str
     objects: Mapping[str, Sequence[Json]]  # by kind, as the cluster client calls it
@@ -43,62 +43,76 @@ class Namespace:
     controllers: Sequence[Json] = ()  # the pods in the namespace of that controller
     classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
     cluster: Cluster | None = None  # for the little that is read only when it is needed
-    silent: bool = False  # whether a kind is unread because the API server did not answer
+    silent: bool = False  # whether a kind is unread because the API server did not respond
 
     def all(self, kind: str) -> Sequence[Json]:
-        """The objects of a kind; none when it could not be read."""
+        """Return the objects of a kind, such as "pods". The result is empty if they could not be read."""
         return self.objects.get(kind, ())
 
     def is_read(self, kind: str) -> bool:
-        return not any(one.startswith(f"{kind}: ") for one in self.unread)
+        """Return False if listing the objects of this kind failed."""
+        return not any(problem.startswith(f"{kind}: ") for problem in self.unread)
 
     def index(self, kind: str) -> Index:
+        """Return a cached index for looking up objects of this kind by name or label."""
         if kind not in self._indexes:
             self._indexes[kind] = Index(self.all(kind))
         return self._indexes[kind]
 
     @cached_property
     def _indexes(self) -> dict[str, Index]:
+        """The cache of `index`, by kind."""
         return {}
 
     @cached_property
     def discovered(self) -> dict[str, Mapping[str, Any]]:
-        """Kind of store -> workload -> what `discover` has found of it, as far as that was asked for."""
+        """A cache of discovery results, keyed by the kind of store and then by the workload's name."""
         return {}
 
     @cached_property
     def secret_keys(self) -> Mapping[str, Sequence[str]]:
-        """The keys of each Secret, never their values; none when they may not be listed."""
+        """The keys of each Secret, without their values. It is empty if Secrets cannot be listed."""
         try:
-            found = self.cluster.list("secrets", self.name, fields="type!=helm.sh/release.v1") if self.cluster else []
+            secrets = self.cluster.list("secrets", self.name, fields="type!=helm.sh/release.v1") if self.cluster else []
         except ApiError:
             return {}
-        return {body["metadata"]["name"]: list(body.get("data") or {}) for body in found}
+        return {body["metadata"]["name"]: list(body.get("data") or {}) for body in secrets}
 
     @cached_property
     def routes(self) -> list[Route]:
+        """The HTTP routes of the namespace's Ingresses, HTTPRoutes and similar objects."""
         return routes_in(self.objects, cache(self._gateway))
 
     def selecting(self, kind: str, labels: Sequence[Mapping[str, str]]) -> list[Json]:
-        """The "services" or "poddisruptionbudgets" that select any of these sets of labels."""
+        """Return the "services" or "poddisruptionbudgets" that select any of these sets of labels."""
         return self._selectors[kind].selecting(labels)
 
     @cached_property
     def _selectors(self) -> Mapping[str, Selectors]:
-        """A role in the selector of a Service is set at run time, unless a pod template has it."""
-        bodies = (body for kind in _WORKLOADS for body in self.all(kind))
-        labels = (body["spec"]["template"].get("metadata", {}).get("labels") for body in bodies)
-        templates = Index({"metadata": {"name": number, "labels": one}} for number, one in enumerate(labels))
+        """The label selectors of the Services and PodDisruptionBudgets, by kind.
+
+        A role label in a Service's selector is ignored unless a pod template has it, because it is set at run time.
+        """
+        template_labels: list[Json | None] = []
+        for kind in _WORKLOADS:
+            template_labels.extend(
+                body["spec"]["template"].get("metadata", {}).get("labels") for body in self.all(kind)
+            )
+        templates = Index(
+            {"metadata": {"name": number, "labels": labels}} for number, labels in enumerate(template_labels)
+        )
         services: list[tuple[Json, Json]] = []
         for service in self.all("services"):
-            wanted = service["spec"].get("selector") or {}
-            if any(map(is_role, wanted)) and not templates.selected({"matchLabels": wanted}):
-                wanted = {key: value for key, value in wanted.items() if not is_role(key)}
-            services += [(service, {"matchLabels": wanted})] if wanted else []
-        budgets = [(one, one["spec"].get("selector") or {}) for one in self.all("poddisruptionbudgets")]
+            selector = service["spec"].get("selector") or {}
+            if any(map(is_role, selector)) and not templates.selected({"matchLabels": selector}):
+                selector = {key: value for key, value in selector.items() if not is_role(key)}
+            if selector:
+                services.append((service, {"matchLabels": selector}))
+        budgets = [(budget, budget["spec"].get("selector") or {}) for budget in self.all("poddisruptionbudgets")]
         return {"services": Selectors(services), "poddisruptionbudgets": Selectors(budgets)}
 
     def _gateway(self, namespace: str, name: str, resource: str) -> Json | None:
+        """Fetch the Gateway that a route refers to, or return None if it cannot be read."""
         try:
             return self.cluster.get(resource, name, namespace or self.name) if self.cluster else None
         except ApiError:  # it often belongs to another team
@@ -106,68 +120,86 @@ class Namespace:
 
 
 def read(cluster: Cluster, name: str) -> Namespace:
-    """Everything that describes databases, caches and websites there."""
-    custom = {kind: label for store in KINDS.values() for kind, label in store.resources().items()}
-    asked: dict[str, Callable[[], Sequence[Json]]]
-    asked = {kind: partial(listed, cluster, kind, name) for kind in (*_KINDS, *_ROUTES, *custom)}
-    asked[_ENTRANCE] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
-    asked[_CLASSES] = partial(cluster.list, _CLASSES)
-    answers = at_once(asked)
-    found = {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)}
-    controllers, classes = found.pop(_ENTRANCE, ()), found.pop(_CLASSES, None)
-    labels = {label for pod in found.get("pods", ()) for label in pod["metadata"].get("labels") or {}}
-    unread = [
-        f"{kind}: {error.reason}"
-        for kind, error in answers.items()
-        # A kind that the cluster does not know has no objects; but an account without permission is not told so.
-        if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
-        if kind not in custom or custom[kind] in labels
-        if kind not in _ROUTES or cluster.serves(kind_of(kind).api)
-    ]
-    silent = any(isinstance(answers[kind], Unreachable) for kind in (*_KINDS, *_ROUTES))
-    return Namespace(name, found, unread, any(map(is_ingress_pod, controllers)), controllers, classes, cluster, silent)
+    """Take a snapshot of everything that discovery needs from the namespace `name`. Failed reads are noted in it."""
+    custom: dict[str, str] = {}  # custom resource -> the label on its pods
+    for store in KINDS.values():
+        custom.update(store.resources())
+    requests: dict[str, Callable[[], Sequence[Json]]]
+    requests = {kind: partial(listed, cluster, kind, name) for kind in (*_KINDS, *_ROUTES, *custom)}
+    requests[_INGRESS_PODS] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
+    requests[_CLASSES] = partial(cluster.list, _CLASSES)
+    responses = at_once(requests)
+    objects = {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}
+    controllers, classes = objects.pop(_INGRESS_PODS, ()), objects.pop(_CLASSES, None)
+    labels: set[str] = set()
+    for pod in objects.get("pods", ()):
+        labels.update(pod["metadata"].get("labels") or {})
+    unread: list[str] = []
+    for kind, response in responses.items():
+        if not isinstance(response, ApiError) or isinstance(response, NotFound) or kind in (_INGRESS_PODS, _CLASSES):
+            continue
+        # An account without permission gets 403 even for a kind that is not installed. Report only those in use.
+        if kind in custom and custom[kind] not in labels:
+            continue
+        if kind in _ROUTES and not cluster.serves(kind_of(kind).api):
+            continue
+        unread.append(f"{kind}: {response.reason}")
+    timed_out = any(isinstance(responses[kind], Unreachable) for kind in (*_KINDS, *_ROUTES))
+    return Namespace(
+        name, objects, unread, any(map(is_ingress_pod, controllers)), controllers, classes, cluster, timed_out
+    )
 
 
 def read_stores(cluster: Cluster, name: str, keys: Iterable[str] = KINDS) -> Namespace:
-    """What tells how its stores of these kinds are configured. Raises ApiError: a guard needs an answer."""
-    kinds = [*_OF_STORES, *(kind for key in keys for kind in KINDS[key].resources())]
-    answers = at_once({kind: partial(listed, cluster, kind, name) for kind in kinds}, 2 * api_call_s())
-    for error in (one for one in answers.values() if isinstance(one, ApiError)):
-        if not isinstance(error, Forbidden | NotFound):
-            raise error
-    unread = [f"{kind}: {one.reason}" for kind, one in answers.items() if isinstance(one, Forbidden)]
-    return Namespace(name, {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)}, unread)
+    """Take a snapshot of the objects that configure the stores in the namespace `name`. `keys` are kinds of stores.
+
+    Safety checks depend on the result, so any ApiError other than Forbidden and NotFound is raised.
+    """
+    kinds = list(_STORE_KINDS)
+    for key in keys:
+        kinds.extend(KINDS[key].resources())
+    responses = at_once({kind: partial(listed, cluster, kind, name) for kind in kinds}, 2 * api_call_s())
+    for response in responses.values():
+        if isinstance(response, ApiError) and not isinstance(response, Forbidden | NotFound):
+            raise response
+    unread = [f"{kind}: {response.reason}" for kind, response in responses.items() if isinstance(response, Forbidden)]
+    return Namespace(
+        name, {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}, unread
+    )
 
 
 def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:
-    """Without their managedFields, which are half of their size."""
-    found = cluster.list(kind, namespace)
-    for body in found:
+    """List the objects of a kind without their managedFields, which make up half of their size."""
+    objects = cluster.list(kind, namespace)
+    for body in objects:
         body["metadata"].pop("managedFields", None)
-    return found
+    return objects
 
 
-def at_once(questions: Mapping[str, Callable[[], T]], within: float | None = None) -> Mapping[str, T | ApiError]:
-    """The result of each call, or its error; calls that take longer than `within` seconds are abandoned."""
-    answers: dict[str, Any] = {}
+def at_once(calls: Mapping[str, Callable[[], T]], within: float | None = None) -> Mapping[str, T | ApiError]:
+    """Run the calls concurrently, and return each one's result or ApiError by name. Other exceptions are raised.
+
+    A call that takes longer than `within` seconds is abandoned, and its result is an Unreachable error.
+    """
+    finished: dict[str, Any] = {}
     within = within or api_call_s()
 
-    def ask(name: str, question: Callable[[], T]) -> None:
+    def record_result(name: str, call: Callable[[], T]) -> None:
         try:
-            answers[name] = question()
+            finished[name] = call()
         except Exception as error:  # returned to the caller
-            answers[name] = error
+            finished[name] = error
 
-    # Threads that do not keep the program from ending, as those of a pool would.
-    asking = [threading.Thread(target=ask, args=one, daemon=True) for one in questions.items()]
+    # Daemon threads, because those of a pool would keep the program from exiting.
+    threads = [threading.Thread(target=record_result, args=item, daemon=True) for item in calls.items()]
     deadline = Deadline(within)
-    for thread in asking:
+    for thread in threads:
         thread.start()
-    for thread in asking:
+    for thread in threads:
         thread.join(deadline.left())
-    silent = Unreachable(0, f"no answer within {within:g} s", "")
-    found = {name: answers.get(name, silent) for name in questions}
-    for answer in found.values():
-        if isinstance(answer, Exception) and not isinstance(answer, ApiError):
-            raise answer
-    return found
+    timeout_error = Unreachable(0, f"no response within {within:g} s", "")
+    results = {name: finished.get(name, timeout_error) for name in calls}
+    for result in results.values():
+        if isinstance(result, Exception) and not isinstance(result, ApiError):
+            raise result
+    return results

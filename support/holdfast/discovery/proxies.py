@@ -17,29 +17,34 @@ from holdfast.kube import Json
 
 @dataclass(frozen=True, slots=True)
 class Proxy:
-    """One that has a Service."""
+    """One Service port of a pooler or proxy in front of a store."""
 
     workload: DeclaredWorkload
     program: str
     service: str
     port: int  # of the Service
-    target: int
-    hosts: frozenset[str] = frozenset()  # to which it passes on, as far as its settings tell
-    notices_s: float = 0.0  # until its health checks have followed a change of roles; 0: not known
+    target: int  # the container's port
+    hosts: frozenset[str] = frozenset()  # its upstreams, as far as its settings show them
+    notices_s: float = 0.0  # how long its health checks take to detect a failover; 0 if unknown
 
-    def address(self, usual: int) -> str:
-        """As a profile names it for a store with this port."""
-        return self.service if self.port == usual else f"{self.service}:{self.port}"
+    def address(self, store_port: int) -> str:
+        """Return `service:port` for the profile, or only the Service's name if the port is `store_port`."""
+        return self.service if self.port == store_port else f"{self.service}:{self.port}"
 
     @property
     def is_for_reads(self) -> bool:
-        behind = [its for host in self.hosts if (its := service_at(host, self.workload.around))]
-        return bool(pattern("any.for_reads").fullmatch(self.service) or (behind and all(map(is_for_reads, behind))))
+        """Whether the proxy serves only reads, judging by its name or by its upstream Services."""
+        upstreams = [service for host in self.hosts if (service := service_at(host, self.workload.around))]
+        return bool(
+            pattern("any.for_reads").fullmatch(self.service) or (upstreams and all(map(is_for_reads, upstreams)))
+        )
 
     @property
     def told(self) -> str:
+        """A phrase for the discovery summary that names the proxy's Service, program and number of pods."""
         size = self.workload.size
-        return f"applications come through {self.service} ({self.program}, {size} instance{'s' * (size > 1)})"
+        noun = "pods" if size > 1 else "pod"
+        return f"applications connect through {self.service} ({self.program}, {size} {noun})"
 
     def risks(self, endangered: PromiseIds) -> list[Finding]:
         """Return the proxy's findings, which put these promises of its store at risk."""
@@ -49,74 +54,97 @@ class Proxy:
         ]
 
 
-def proxies_in(one: DeclaredWorkload, ports: Collection[int], kind: str) -> list[Proxy]:
-    """Its Services and their ports that lead to a store whose members have one of these ports.
+def proxies_in(workload: DeclaredWorkload, ports: Collection[int], kind: str) -> list[Proxy]:
+    """Return a Proxy for each Service port of the workload that forwards to a store on one of these `ports`.
 
-    `kind`: the section of the hints, whose `poolers` serve this kind of store alone, unlike `any.proxies`.
+    `kind` is the store's section in hints.yaml. Its `poolers` serve only that kind of store, unlike `any.proxies`.
     """
-    container = one.containers[0]
-    words = f"{program_of(container)} {one.sources(container).command[:80]}"
-    pooler = named_in(f"{kind}.poolers", words)
-    if not (name := pooler or named_in("any.proxies", words)):
+    container = workload.containers[0]
+    signature = f"{program_of(container)} {workload.sources(container).command[:80]}"
+    pooler = named_in(f"{kind}.poolers", signature)
+    if not (name := pooler or named_in("any.proxies", signature)):
         return []
-    text, found = one.text(container), []
-    bound = bound_ports(_files(one), ports, pattern(f"{kind}.checks"))
-    writes = {port: its.for_writes for port, its in bound.items()}
-    # Where its configuration says no more than that it passes on to such a port.
-    passes_on = pooler or (not bound and any(re.search(rf"(\w:|port_value: *){port}\b", text) for port in ports))
-    for service in (its for its in one.balanced if its["spec"]["selector"].items() <= one.labels.items()):
-        offered = service["spec"].get("ports", [])
-        fitting = [its for its in offered if writes.get(one.target(its), _is_usual(its, one.target(its), ports, kind))]
-        others = [its for its in offered if passes_on and not pattern("web.no_pages").search(its.get("name", ""))]
-        others = others if pooler else [its for its in others if not _is_for_pages(its, one.target(its))]
-        for its in fitting or others[:1]:
-            target = one.target(its)
-            behind = bound.get(target) or Bound(True, hosts_in(text, ports))
-            found.append(
-                Proxy(one, name, service["metadata"]["name"], its["port"], target, behind.hosts, behind.notices_s)
+    text = workload.text(container)
+    bound = bound_ports(_configuration_texts(workload), ports, pattern(f"{kind}.checks"))
+    for_writes = {port: backend.for_writes for port, backend in bound.items()}
+    # Without a HAProxy configuration, all that is known is whether its settings mention one of the store's ports.
+    forwards = pooler or (not bound and any(re.search(rf"(\w:|port_value: *){port}\b", text) for port in ports))
+    proxies: list[Proxy] = []
+    for service in workload.balanced:
+        if not service["spec"]["selector"].items() <= workload.labels.items():
+            continue
+        matching: list[Json] = []
+        fallbacks: list[Json] = []
+        for service_port in service["spec"].get("ports", []):
+            target = workload.target(service_port)
+            if for_writes.get(target, _is_store_port(service_port, target, ports, kind)):
+                matching.append(service_port)
+            is_admin_port = pattern("web.no_pages").search(service_port.get("name", ""))
+            if forwards and not is_admin_port and (pooler or not _is_http_port(service_port, target)):
+                fallbacks.append(service_port)
+        service_name = service["metadata"]["name"]
+        for service_port in matching or fallbacks[:1]:
+            target = workload.target(service_port)
+            backend = bound.get(target) or Bound(True, hosts_in(text, ports))
+            proxies.append(
+                Proxy(workload, name, service_name, service_port["port"], target, backend.hosts, backend.notices_s)
             )
-    return found
+    return proxies
 
 
-def _files(one: DeclaredWorkload) -> list[str]:
-    """Wherever a configuration may stand: a command or a variable may hold one, too."""
-    own, *early = map(one.sources, (one.containers[0], *one.template.get("initContainers", [])))
-    texts = [*(text for its in (*early, own) for text in its.each_file()), *own.settings.values(), own.command]
-    variables = own.settings
-    for variable in own.container.get("env", []):
+def _configuration_texts(workload: DeclaredWorkload) -> list[str]:
+    """Return every text that may hold a proxy's configuration: mounted files, environment variables and the
+    command.
+    """
+    main, *init_containers = map(
+        workload.sources, (workload.containers[0], *workload.template.get("initContainers", []))
+    )
+    texts: list[str] = []
+    for sources in (*init_containers, main):
+        texts += sources.each_file()
+    texts += [*main.settings.values(), main.command]
+    variables = main.settings
+    for variable in main.container.get("env", []):
         if variable.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath") == "metadata.namespace":
-            variables[variable["name"]] = one.around.name
+            variables[variable["name"]] = workload.around.name
     return [with_plain_addresses(text, variables) for text in texts]
 
 
-def _is_usual(port: Json, target: int, ports: Collection[int], kind: str) -> bool:
-    """Whether it has the store's number or name, and is not named after replicas."""
+def _is_store_port(port: Json, target: int, ports: Collection[int], kind: str) -> bool:
+    """Return whether a Service port has the store's port number or name, and is not named after replicas."""
     name = port.get("name", "")
     known = port["port"] in ports or target in ports or pattern(f"{kind}.port_names").fullmatch(name)
     return bool(known) and not pattern("any.for_reads").fullmatch(name)
 
 
-def _is_for_pages(port: Json, target: int) -> bool:
+def _is_http_port(port: Json, target: int) -> bool:
+    """Return whether a Service port looks like HTTP, by its name, its number or its `target` port."""
     usual = {443, 8443, *hint("web.usual_ports")}
     return bool(pattern("web.pages").search(port.get("name", ""))) or not usual.isdisjoint((port["port"], target))
 
 
-def pooler_ports(one: DeclaredWorkload, poolers: str) -> list[int]:
-    """The ports of poolers that run beside a store's server. `poolers`: the hint that names them, if there is one."""
-    beside = (its for its in one.containers if poolers and named_in(poolers, program_of(its)))
-    helpers = (its for its in beside if "exporter" not in program_of(its))
-    return [its["ports"][0]["containerPort"] for its in helpers if its.get("ports")]
+def pooler_ports(workload: DeclaredWorkload, poolers: str) -> list[int]:
+    """Return the ports of the poolers that run as sidecars of a store.
+
+    `poolers` is the key in hints.yaml that lists the pooler programs, or "" if the store has none.
+    """
+    ports: list[int] = []
+    for container in workload.containers:
+        program = program_of(container)
+        if poolers and named_in(poolers, program) and "exporter" not in program and container.get("ports"):
+            ports.append(container["ports"][0]["containerPort"])
+    return ports
 
 
 def by_store(proxies: Sequence[Proxy], stores: Sequence[DeclaredWorkload]) -> Mapping[DeclaredWorkload, list[Proxy]]:
-    """Each belongs to the store to which it passes on, or with which it shares most, or to the only one.
+    """Group proxies by the store that they forward to, or else by the most closely related or only store.
 
-    One that passes on to another namespace, or out of the cluster, belongs to none.
+    A proxy that forwards to another namespace, or out of the cluster, is left out.
     """
-    found: dict[DeclaredWorkload, list[Proxy]] = {one: [] for one in stores}
+    groups: dict[DeclaredWorkload, list[Proxy]] = {candidate: [] for candidate in stores}
     for proxy in proxies:
-        behind = [one for one in stores if any(leads_to(host, one) for host in proxy.hosts)]
-        elsewhere = not behind and any(is_elsewhere(host, proxy.workload.around) for host in proxy.hosts)
-        if not elsewhere and (store := nearest(proxy.workload, behind or stores)):
-            found[store].append(proxy)
-    return found
+        upstreams = [candidate for candidate in stores if any(leads_to(host, candidate) for host in proxy.hosts)]
+        elsewhere = not upstreams and any(is_elsewhere(host, proxy.workload.around) for host in proxy.hosts)
+        if not elsewhere and (store := nearest(proxy.workload, upstreams or stores)):
+            groups[store].append(proxy)
+    return groups

@@ -1,4 +1,4 @@
-"""The hosts to which a proxy passes connections on, and whose they are."""
+"""Finds a proxy's upstream hosts, and the Services and stores that they belong to."""
 
 from __future__ import annotations
 
@@ -15,37 +15,47 @@ _HOST = r"([a-z0-9][a-z0-9.-]*+)(?![\w$])"
 
 
 def hosts_in(text: str, ports: Collection[int]) -> frozenset[str]:
-    """Those that a proxy's settings name with one of these ports, or as its server."""
+    """Return the hosts that a proxy's configuration mentions with one of these ports, or in a setting such
+    as `host=`.
+    """
     with_port = re.findall(rf"(?<![\w.$}})-]){_HOST}:(?:{'|'.join(map(str, ports))})\b", text)
-    alone = re.findall(rf"(?m)(?:{pattern('any.upstream').pattern}){_HOST}", text)
-    return frozenset((*with_port, *alone))
+    without_port = re.findall(rf"(?m)(?:{pattern('any.upstream').pattern}){_HOST}", text)
+    return frozenset((*with_port, *without_port))
 
 
-def service_at(host: str, around: Namespace) -> Json | None:
-    """The Service of this namespace that it names, also as <pod>.<Service>."""
-    words, services = host.rstrip(".").split("."), around.index("services").by_name
-    places = (place for place in (0, 1) if words[place + 1 : place + 2] in ([], [around.name]))
-    return next((services[words[place]] for place in places if words[place:] and words[place] in services), None)
+def service_at(host: str, namespace: Namespace) -> Json | None:
+    """Return the Service in this namespace that a host name refers to, also as `<pod>.<service>`, or None."""
+    labels = host.rstrip(".").split(".")
+    services = namespace.index("services").by_name
+    for position, label in enumerate(labels[:2]):
+        is_local = position + 1 == len(labels) or labels[position + 1] == namespace.name
+        if is_local and label in services:
+            return services[label]
+    return None
 
 
-def is_elsewhere(host: str, around: Namespace) -> bool:
-    """Whether it is in another namespace or outside the cluster. An IP address does not tell."""
-    if service := service_at(host, around):
+def is_elsewhere(host: str, namespace: Namespace) -> bool:
+    """Return whether a host is in another namespace or outside the cluster. For an IP address, return False."""
+    if service := service_at(host, namespace):
         return bool(service["spec"].get("type") == "ExternalName")
-    return "." in host and not is_address(host) and around.name not in host.split(".")[1:3]
+    return "." in host and not is_address(host) and namespace.name not in host.split(".")[1:3]
 
 
 def leads_to(host: str, store: DeclaredWorkload) -> bool:
-    """Whether it is a Service of this store. One that a manager fills in is named as a label of the members is."""
+    """Return whether a host name refers to a Service of this store.
+
+    A Service without a selector, whose endpoints a manager such as Patroni sets, must have the store's name or the
+    value of one of its labels.
+    """
     if not (service := service_at(host, store.around)):
         return False
-    if wanted := (service["spec"].get("selector") or {}).items():
+    if selector := (service["spec"].get("selector") or {}).items():
         labels = (pod["metadata"].get("labels") or {} for pod in store.pods)
-        return service in store.services or any(wanted <= one.items() for one in labels)
+        return service in store.services or any(selector <= pod_labels.items() for pod_labels in labels)
     return service["metadata"]["name"] in (*store.names, *store.labels.values())
 
 
 def is_for_reads(service: Json) -> bool:
-    """By the role that it selects, or by its name."""
-    copies = any(map(pattern("any.copying").fullmatch, (service["spec"].get("selector") or {}).values()))
-    return copies or bool(pattern("any.for_reads").fullmatch(service["metadata"]["name"]))
+    """Return whether a Service leads only to replicas, judging by the role in its selector or by its name."""
+    selects_replicas = any(map(pattern("any.copying").fullmatch, (service["spec"].get("selector") or {}).values()))
+    return selects_replicas or bool(pattern("any.for_reads").fullmatch(service["metadata"]["name"]))

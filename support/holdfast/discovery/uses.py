@@ -13,84 +13,119 @@ from holdfast.discovery.workload import DeclaredWorkload, Found
 
 _NAME = re.compile(r"(?<![\w.-])([a-z0-9][a-z0-9-]*+)((?:\.[a-z0-9-]+)*+)(?!://|[^\s/,]*@|\w|\s*=|:\s)(:\d)?")
 # What stands before a host: the beginning of a URL, or a word such as host= or --server.
-_BEFORE = re.compile(r"""(//|@|((host|addr|server|endpoint)\w*|\s-h)["']?[\s=:,]+["'\[(]*)$""", re.IGNORECASE)
-_REACH = 40  # characters in which that is looked for
-_NO_HOST = re.compile(r"(USER(NAME)?|(?<!HOST)NAME|DB|DATABASE|ENGINE|TYPE|DRIVER|BACKEND|CLIENT|PASSWORD|PREFIX)$")
-_WHY = "their Services or Secrets are named in the settings of its pods; WB-111 crashes each"
-_WHY_OUTSIDE = "named in the settings of its pods; outside the cluster, WB-111 needs the store's `fail_over`"
-_HIDDEN = "where {} leads, since Secrets are not read: describe a store outside the cluster by `external`"
+_HOST_PREFIX = re.compile(r"""(//|@|((host|addr|server|endpoint)\w*|\s-h)["']?[\s=:,]+["'\[(]*)$""", re.IGNORECASE)
+_PREFIX_WINDOW = 40  # characters before a name
+_NON_HOST_VARIABLE = re.compile(
+    r"(USER(NAME)?|(?<!HOST)NAME|DB|DATABASE|ENGINE|TYPE|DRIVER|BACKEND|CLIENT|PASSWORD|PREFIX)$"
+)
+_USES_COMMENT = "the website's pods refer to these stores' Services or Secrets; WB-111 crashes each store"
+_EXTERNAL_USES_COMMENT = "the website's pods refer to these stores; for an external store, WB-111 needs its `fail_over`"
+_UNREAD_ADDRESS = "the address in {}, which is in a Secret. If the store is outside the cluster, add it with `external`"
 
 
-def with_uses(found: Sequence[Found], stores: Sequence[Found], everything: Sequence[DeclaredWorkload]) -> list[Found]:
-    """The same entries, websites with the stores that they seem to depend on."""
-    behind: dict[str, list[DeclaredWorkload]] = {}
-    for one in everything:
-        for service in one.services:
-            behind.setdefault(service["metadata"]["name"], []).append(one)
-    signs = {sign: store.name for store in stores for sign in _signs(store)}
-    covers, named = {one.name: one.covers for one in found}, cache(named_by)
+def with_uses(
+    components: Sequence[Found], stores: Sequence[Found], all_workloads: Sequence[DeclaredWorkload]
+) -> list[Found]:
+    """Return the components, with a `uses` key added to each website that appears to depend on a store."""
+    by_service: dict[str, list[DeclaredWorkload]] = {}
+    for workload in all_workloads:
+        for service in workload.services:
+            by_service.setdefault(service["metadata"]["name"], []).append(workload)
+    store_by_identifier: dict[str, str] = {}
+    for store in stores:
+        store_by_identifier.update(dict.fromkeys(_store_identifiers(store), store.name))
+    covers = {component.name: component.covers for component in components}
+    references_of = cache(named_by)
 
-    def used(site: Found) -> list[str]:
-        due = [part for name in site.entry["workloads"] for one in covers.get(name, ()) for part in one.parts]
-        seen, names = set(due), set[str]()
-        for one in due:  # grows
-            names |= {signs[word] for word in named(one) & signs.keys()}
-            names |= {store.name for store in stores if one in store.clients}
-            called = {other for word in named(one) - signs.keys() for other in behind.get(word, ())} - seen
-            seen |= called
-            due += called
+    def find_used_stores(servers: Sequence[DeclaredWorkload]) -> list[str]:
+        """Return the names of the stores that these workloads refer to, directly or through other workloads."""
+        queue: list[DeclaredWorkload] = []
+        for server in servers:
+            queue += server.parts
+        visited = set(queue)
+        names: set[str] = set()
+        for workload in queue:  # it grows during the loop
+            names.update(store.name for store in stores if workload in store.clients)
+            for reference in references_of(workload):
+                if reference in store_by_identifier:
+                    names.add(store_by_identifier[reference])
+                else:
+                    called = set(by_service.get(reference, ())) - visited
+                    visited |= called
+                    queue += called
         return sorted(names)
 
-    def told(one: Found) -> Found:
-        if one.section != "web":
-            return one
-        if not (uses := used(one) if stores else []):
-            hidden = sorted({name for its in one.entry["workloads"] for name in _hidden(covers.get(its, ()))})
-            return replace(one, unseen=[*one.unseen, _HIDDEN.format(", ".join(hidden))]) if hidden else one
-        why = _WHY_OUTSIDE if any("external" in store.entry for store in stores if store.name in uses) else _WHY
-        return replace(one, entry={**one.entry, "uses": uses}, comments={**one.comments, "uses": why})
+    def add_uses(site: Found) -> Found:
+        """Return the website with its `uses` key, or with a note if a store's address is hidden in a Secret."""
+        servers: list[DeclaredWorkload] = []
+        for name in site.entry["workloads"]:
+            servers.extend(covers.get(name, ()))
+        uses = find_used_stores(servers) if stores else []
+        if not uses:
+            hidden = sorted(set(_secret_address_variables(servers)))
+            return replace(site, unseen=[*site.unseen, _UNREAD_ADDRESS.format(", ".join(hidden))]) if hidden else site
+        has_external = any("external" in store.entry for store in stores if store.name in uses)
+        comment = _EXTERNAL_USES_COMMENT if has_external else _USES_COMMENT
+        return replace(site, entry={**site.entry, "uses": uses}, comments={**site.comments, "uses": comment})
 
-    return list(map(told, found))
-
-
-def _signs(store: Found) -> Iterator[str]:
-    """Its Services, and as "secret <name>" the Secrets that its pods or its entry name."""
-    for part in (part for one in store.covers for part in one.parts):
-        yield from (service["metadata"]["name"] for service in part.services)
-    yield from (way.partition(":")[0] for way in store.ways)
-    for value in () if "external" in store.entry else store.entry.values():  # there the Secret is an application's
-        place = value.get("secret") if isinstance(value, Mapping) else value
-        if isinstance(place, str) and re.fullmatch(r"[a-z0-9.-]+/[\w.-]+", place):
-            yield f"secret {place.partition('/')[0]}"
+    return [add_uses(component) if component.section == "web" else component for component in components]
 
 
-def _hidden(workloads: Sequence[DeclaredWorkload]) -> Iterator[str]:
-    """The variables that take a store's address from a Secret."""
-    for sources in (one.sources(its) for one in workloads for its in one.containers):
-        yield from filter(pattern("outside.urls").fullmatch, sources.secrets)
+def _store_identifiers(store: Found) -> Iterator[str]:
+    """Yield the names by which an application may refer to a store: its Services, and "secret <name>"."""
+    for workload in store.covers:
+        for part in workload.parts:
+            yield from (service["metadata"]["name"] for service in part.services)
+    yield from (endpoint.partition(":")[0] for endpoint in store.ways)
+    if "external" in store.entry:  # its Secret belongs to an application
+        return
+    for value in store.entry.values():
+        reference = value.get("secret") if isinstance(value, Mapping) else value
+        if isinstance(reference, str) and re.fullmatch(r"[a-z0-9.-]+/[\w.-]+", reference):
+            yield f"secret {reference.partition('/')[0]}"
 
 
-def _hosts(text: str, alone: set[str], namespace: str) -> Iterator[str]:
-    """The Services of this namespace that stand where a host does. `alone`: whole values of variables."""
-    for one in _NAME.finditer(text):
-        name, domain, port = one.groups()
-        if re.search(r"-\d+$", name) and domain and not f"{domain}.".startswith(f".{namespace}."):  # a pod of one
+def _secret_address_variables(workloads: Sequence[DeclaredWorkload]) -> Iterator[str]:
+    """Yield the names of the environment variables that take a store's address from a Secret."""
+    for workload in workloads:
+        for container in workload.containers:
+            yield from filter(pattern("outside.urls").fullmatch, workload.sources(container).secrets)
+
+
+def _local_hosts(text: str, variable_values: set[str], namespace: str) -> Iterator[str]:
+    """Yield the names in the text that are used as host names of Services in this namespace.
+
+    A bare name counts if it has a port, follows a prefix such as `host=`, or is one of the `variable_values`.
+    """
+    for match in _NAME.finditer(text):
+        name, domain, port = match.groups()
+        if re.search(r"-\d+$", name) and domain and not f"{domain}.".startswith(f".{namespace}."):  # <pod>.<service>
             name, dot, rest = domain[1:].partition(".")
             domain = dot + rest
-        placed = port or one[0] in alone or _BEFORE.search(text[max(0, one.start() - _REACH) : one.start()])
-        if re.fullmatch(rf"\.{re.escape(namespace)}(\.svc(\..+)?)?", domain) if domain else placed:
+        if domain:
+            if re.fullmatch(rf"\.{re.escape(namespace)}(\.svc(\..+)?)?", domain):
+                yield name
+            continue
+        preceding = text[max(0, match.start() - _PREFIX_WINDOW) : match.start()]
+        if port or match[0] in variable_values or _HOST_PREFIX.search(preceding):
             yield name
 
 
-def named_by(one: DeclaredWorkload) -> set[str]:
-    """Hosts of its own namespace, and Secrets."""
-    found = set[str]()
-    for container in one.containers:
-        sources = Sources(one.around, one.template, container)
+def named_by(workload: DeclaredWorkload) -> set[str]:
+    """Return what a workload's configuration refers to: host names in its namespace, and "secret <name>"
+    for Secrets.
+    """
+    names = set[str]()
+    for container in workload.containers:
+        sources = Sources(workload.around, workload.template, container)
         settings = sources.settings
-        alone = {word for name, its in settings.items() if not _NO_HOST.search(name.upper()) for word in its.split(",")}
-        found.update(_hosts("\n".join([*settings.values(), sources.command, sources.files()]), alone, one.around.name))
-        references = [its.get("valueFrom", {}).get("secretKeyRef") for its in container.get("env", [])]
-        references += [its.get("secretRef") for its in container.get("envFrom", [])]
-        found |= {f"secret {reference['name']}" for reference in references if reference}
-    return found
+        values: set[str] = set()
+        for name, value in settings.items():
+            if not _NON_HOST_VARIABLE.search(name.upper()):
+                values.update(value.split(","))
+        text = "\n".join([*settings.values(), sources.command, sources.files()])
+        names.update(_local_hosts(text, values, workload.around.name))
+        references = [source.get("valueFrom", {}).get("secretKeyRef") for source in container.get("env", [])]
+        references += [source.get("secretRef") for source in container.get("envFrom", [])]
+        names |= {f"secret {reference['name']}" for reference in references if reference}
+    return names

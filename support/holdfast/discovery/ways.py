@@ -1,4 +1,4 @@
-"""Finds every way by which applications can write to a store, and which of them a profile misses."""
+"""Finds the endpoints through which applications can write to a store, and those that a profile omits."""
 
 from __future__ import annotations
 
@@ -17,140 +17,177 @@ from holdfast.kube.workloads import is_finished
 from holdfast.profiles.ways import MOST_WAYS, WaysSection
 
 _POD_NAME, _POD_INDEX = "statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"
-_WHY = "each is measured, and the slowest decides; leave out those that no application takes"
+_WRITES_TO_COMMENT = "each endpoint is measured, and the slowest decides; remove those that no application uses"
 
 
 class Mentions:
-    """The Services that the workloads of a namespace name in their settings."""
+    """An index of which workloads refer to which Services in their configuration."""
 
     def __init__(self, everything: Sequence[DeclaredWorkload]) -> None:
-        self._everything = everything
+        """Index `everything`, the workloads of one namespace, on first use."""
+        self._workloads = everything
 
     @cached_property
-    def _by_name(self) -> dict[str, set[str]]:
-        found: dict[str, set[str]] = {}
-        for one in self._everything:
-            for name in named_by(one):
-                found.setdefault(name, set()).add(one.name)
-        return found
+    def _clients_by_service(self) -> dict[str, set[str]]:
+        """The names of the workloads that refer to each Service."""
+        clients: dict[str, set[str]] = {}
+        for workload in self._workloads:
+            for name in named_by(workload):
+                clients.setdefault(name, set()).add(workload.name)
+        return clients
 
     def of(self, services: Iterable[str], store: Found) -> bool:
-        """Whether a workload names one of them that is no part of the store."""
-        own = {name for one in store.covers for name in one.names}
-        return any(self._by_name.get(name, own) - own for name in services)
+        """Return whether any workload that is not part of the store refers to one of these Services."""
+        store_workloads: set[str] = set()
+        for workload in store.covers:
+            store_workloads.update(workload.names)
+        return any(self._clients_by_service.get(name, set()) - store_workloads for name in services)
 
 
 def services_for_writes(one: DeclaredWorkload, port: int, *, fails_over: bool, poolers: str = "") -> list[str]:
-    """The Services that lead to the primary alone, as `writes_to` names them. `poolers`: see `pooler_ports`."""
-    first = replace(one, others=()) if one.others and not fails_over else one
-    if first.size == 1:
-        shared = [its for other in one.others for its in other.services]
-        found = [*(its for its in first.balanced if its not in shared), *_to_one_pod(first, fails_over=False)]
+    """Return the Services that lead only to the primary of the store `one`, in the notation of `writes_to`.
+
+    `poolers` is the key in hints.yaml that lists pooler programs. The ports of such sidecars count too.
+    """
+    store = one
+    writable = replace(store, others=()) if store.others and not fails_over else store
+    if writable.size == 1:
+        shared: list[Json] = []
+        for other in store.others:
+            shared.extend(other.services)
+        services = [service for service in writable.balanced if service not in shared]
+        services += _single_pod_services(writable, fails_over=False)
     else:
-        found = [*one.services_for("leading"), *_to_one_pod(first, fails_over=fails_over)]
-    targets = {port, *pooler_ports(one, poolers)}
-    found = [its for its in found if not (is_for_reads(its) or _is_shared(its, one))]
-    ports = ((its, its_port) for its in found for its_port in its["spec"].get("ports", []))
-    words = (_word(its, its_port, one, port) for its, its_port in ports if one.target(its_port) in targets)
-    return list(dict.fromkeys(words))
+        services = [*store.services_for("leading"), *_single_pod_services(writable, fails_over=fails_over)]
+    targets = {port, *pooler_ports(store, poolers)}
+    endpoints: list[str] = []
+    for service in services:
+        if is_for_reads(service) or _is_shared(service, store):
+            continue
+        for service_port in service["spec"].get("ports", []):
+            if store.target(service_port) in targets:
+                endpoints.append(_endpoint_name(service, service_port, store, port))
+    return list(dict.fromkeys(endpoints))
 
 
 def follows_a_label(one: DeclaredWorkload) -> bool:
-    """Whether a Service selects one of its pods by a label that is neither in their template nor a pod's name."""
-    return one.size > 1 and not one.others and not all(map(_is_pinned, _to_one_pod(one, fails_over=True)))
+    """Return whether a Service selects a single pod of the workload `one` by a label that is set at run time."""
+    return one.size > 1 and not one.others and not all(map(_is_pinned, _single_pod_services(one, fails_over=True)))
 
 
-def listed(named: str | Sequence[str] | None) -> list[str]:
-    """A key of an entry that has one name, several or none."""
-    return [named] if isinstance(named, str) else list(named or ())
+def listed(value: str | Sequence[str] | None) -> list[str]:
+    """Return a profile value that may be one name, several names or None as a list."""
+    return [value] if isinstance(value, str) else list(value or ())
 
 
 def with_ways(found: Found, ways: Iterable[str], usual: str, mentions: Mentions, asked: Collection[str] = ()) -> Found:
-    """Returns the store with these ways in, first those that workloads mention.
+    """Return the discovered store `found` with `writes_to` set to the endpoints `ways`, those in use first.
 
-    `usual`: what its entry means without `writes_to`. `asked`: the Services of those whom clients ask for the primary.
+    The key is omitted if the only endpoint is the default, `usual`. `asked` are the Services that clients query to find
+    the primary, such as the Sentinels'.
     """
 
-    def is_mentioned(word: str) -> bool:
-        return mentions.of(asked if word[0].isupper() else [word.partition(":")[0].rpartition(".")[2]], found)
+    def is_mentioned(endpoint: str) -> bool:
+        """Return whether an application's configuration refers to the endpoint's Service."""
+        if endpoint[0].isupper():  # a keyword such as Sentinels
+            return mentions.of(asked, found)
+        return mentions.of([endpoint.partition(":")[0].rpartition(".")[2]], found)
 
-    words = list(dict.fromkeys(filter(None, ways)))
-    words = sorted(words, key=lambda word: not is_mentioned(word))[:MOST_WAYS] if words[1:] else words
-    if words in ([], [usual]):
-        return replace(found, ways=words)
-    entry = {**found.entry, "writes_to": words if words[1:] else words[0]}
-    return replace(found, entry=entry, ways=words, comments={**found.comments, "writes_to": _WHY if words[1:] else ""})
+    endpoints = list(dict.fromkeys(filter(None, ways)))
+    has_several = len(endpoints) > 1
+    if has_several:
+        endpoints = sorted(endpoints, key=lambda endpoint: not is_mentioned(endpoint))[:MOST_WAYS]
+    if endpoints in ([], [usual]):
+        return replace(found, ways=endpoints)
+    entry = {**found.entry, "writes_to": endpoints if has_several else endpoints[0]}
+    comments = {**found.comments, "writes_to": _WRITES_TO_COMMENT if has_several else ""}
+    return replace(found, entry=entry, ways=endpoints, comments=comments)
 
 
 WAY_NOT_MEASURED = Rule(
     "way-not-measured",
     summary="a store has an endpoint that `writes_to` does not name",
-    fix="If applications take that way, add it to `writes_to` in the profile.",
+    fix="If applications use that endpoint, add it to `writes_to` in the profile.",
     explains=(),
 )
 
 
-def missed(found: Found, entry: object) -> list[Finding]:
+def missed(store: Found, entry: object) -> list[Finding]:
     """Return a finding for each endpoint of a store that its entry in the profile does not name."""
     if not isinstance(entry, WaysSection):
         return []
     findings = []
-    for endpoint in map(entry.way, found.ways):
+    for endpoint in map(entry.way, store.ways):
         if endpoint in entry.ways:
             continue
-        # A pod's own DNS name counts only for want of a Service, which shows more.
+        # A pod's DNS name matters only if there is no Service, because measuring a Service shows more.
         if "." in endpoint.name and entry.ways:
             continue
-        how = endpoint.title if endpoint.port else f"by {endpoint.title}"
-        findings.append(WAY_NOT_MEASURED.found(f"applications can also write {how}, which is not measured"))
+        route = endpoint.title if endpoint.port else f"by {endpoint.title}"
+        findings.append(WAY_NOT_MEASURED.found(f"applications can also write {route}, which is not measured"))
     return findings
 
 
-def _word(service: Json, port: Json, one: DeclaredWorkload, usual: int) -> str:
-    """A headless Service translates no port."""
-    number = one.target(port) if service["spec"].get("clusterIP") == "None" else port["port"]
-    return f"{service['metadata']['name']}{'' if number == usual else f':{number}'}"
+def _endpoint_name(service: Json, port: Json, workload: DeclaredWorkload, default_port: int) -> str:
+    """Return `service:port` for `writes_to`, or only the Service's name if the port is the default."""
+    # A headless Service does not translate ports.
+    number = workload.target(port) if service["spec"].get("clusterIP") == "None" else port["port"]
+    name: str = service["metadata"]["name"]
+    return name if number == default_port else f"{name}:{number}"
 
 
-def _is_shared(service: Json, one: DeclaredWorkload) -> bool:
-    """Whether it also selects the pods of another workload that listens on the same port."""
-    own, targets = {pod["metadata"]["name"] for pod in one.pods}, set(map(one.target, service["spec"].get("ports", [])))
-    selected = one.around.index("pods").selected({"matchLabels": service["spec"]["selector"]})
-    others = (pod for pod in selected if pod["metadata"]["name"] not in own)
-    live = (pod["spec"] for pod in others if not is_finished(pod) and "deletionTimestamp" not in pod["metadata"])
-    ports = (port for pod in live for its in pod["containers"] for port in its.get("ports", []))
-    return any(port["containerPort"] in targets for port in ports)
+def _is_shared(service: Json, workload: DeclaredWorkload) -> bool:
+    """Return whether the Service also selects pods of another workload that listen on the same port."""
+    pod_names = {pod["metadata"]["name"] for pod in workload.pods}
+    targets = set(map(workload.target, service["spec"].get("ports", [])))
+    for pod in workload.around.index("pods").selected({"matchLabels": service["spec"]["selector"]}):
+        if pod["metadata"]["name"] in pod_names or is_finished(pod) or "deletionTimestamp" in pod["metadata"]:
+            continue
+        for container in pod["spec"]["containers"]:
+            if any(port["containerPort"] in targets for port in container.get("ports", [])):
+                return True
+    return False
 
 
-def _to_one_pod(one: DeclaredWorkload, *, fails_over: bool) -> list[Json]:
-    """The Services that single out one pod, by its name or by a label that something moves.
+def _single_pod_services(workload: DeclaredWorkload, *, fails_over: bool) -> list[Json]:
+    """Return the Services that select only the store's primary pod, by its name or by a label set at run time.
 
-    Where each pod has its own, they announce the members: the first pod's is for writes only if that always leads.
+    If each pod has such a Service, they only address the members. The first pod's then counts only without failover.
     """
-    pods = {pod["metadata"]["name"]: pod["metadata"].get("labels") or {} for pod in one.pods}
-    if not pods and one.kind == "StatefulSet":
-        pods = {f"{one.name}-{number}": one.labels for number in range(one.size)}
-    own = {name: {**labels, _POD_NAME: name, _POD_INDEX: name.rpartition("-")[2]} for name, labels in pods.items()}
+    pods = {pod["metadata"]["name"]: pod["metadata"].get("labels") or {} for pod in workload.pods}
+    if not pods and workload.kind == "StatefulSet":
+        pods = {f"{workload.name}-{number}": workload.labels for number in range(workload.size)}
+    pod_labels = {
+        name: {**labels, _POD_NAME: name, _POD_INDEX: name.rpartition("-")[2]} for name, labels in pods.items()
+    }
     by_pod: dict[str, list[Json]] = {}
-    for service in one.around.all("services"):
-        wanted = (service["spec"].get("selector") or {}).items()
-        behind = [name for name, labels in own.items() if wanted <= labels.items()] if wanted else []
-        if len(behind) == 1 and not wanted <= one.labels.items() and not is_for_reads(service):
-            by_pod.setdefault(behind[0], []).append(service)
-    if fails_over:
-        alone = by_pod.items() if len(by_pod) == 1 else ()
-        return [its for pod, services in alone for its in services if not _is_members_own(its, pod, own)]
-    return by_pod.get(f"{one.name}-0", [])
+    for service in workload.around.all("services"):
+        selector = (service["spec"].get("selector") or {}).items()
+        selected = [name for name, labels in pod_labels.items() if selector <= labels.items()] if selector else []
+        if len(selected) == 1 and not selector <= workload.labels.items() and not is_for_reads(service):
+            by_pod.setdefault(selected[0], []).append(service)
+    if not fails_over:
+        return by_pod.get(f"{workload.name}-0", [])
+    if len(by_pod) != 1:
+        return []
+    pod_name, services = by_pod.popitem()
+    return [service for service in services if not _is_per_member_service(service, pod_name, pod_labels)]
 
 
-def _is_members_own(service: Json, pod: str, labels: Mapping[str, Mapping[str, str]]) -> bool:
-    """Whether it is named after the pod that it selects, or that pod is not the one that is labelled as leading."""
-    leading = pattern("any.leading").fullmatch
-    leaders = [name for name, its in labels.items() if any(is_role(k) and leading(v) for k, v in its.items())]
-    named = _is_pinned(service) and pod.rpartition("-")[2] in service["metadata"]["name"].split("-")
-    return named or pod not in (leaders or [pod])
+def _is_per_member_service(service: Json, pod: str, labels: Mapping[str, Mapping[str, str]]) -> bool:
+    """Return whether a single-pod Service addresses a fixed member rather than following the primary.
+
+    It does if it is named after its pod, or if another pod is labelled as the primary. `labels` is keyed by pod name.
+    """
+    is_primary = pattern("any.leading").fullmatch
+    primaries: list[str] = []
+    for name, pod_labels in labels.items():
+        if any(is_role(key) and is_primary(value) for key, value in pod_labels.items()):
+            primaries.append(name)
+    named_after_pod = _is_pinned(service) and pod.rpartition("-")[2] in service["metadata"]["name"].split("-")
+    return named_after_pod or (bool(primaries) and pod not in primaries)
 
 
 def _is_pinned(service: Json) -> bool:
-    """Whether it selects a pod by its name or its number."""
+    """Return whether a Service selects a StatefulSet's pod by its name or ordinal."""
     return not {_POD_NAME, _POD_INDEX}.isdisjoint(service["spec"]["selector"])

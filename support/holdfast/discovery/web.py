@@ -19,146 +19,182 @@ from holdfast.kube.balancers import in_front, short_cut, skip
 from holdfast.kube.routes import Route, balancer_of
 from holdfast.profiles.workload import Autoscaler
 
-_ANY_PAGE = "add `contains`, or any page counts, even an empty one"
-_ITS_PATH = "only this path is routed to it; if that is no page, name one below it, or add its `status`"
-_FROM_INSIDE = "requests from inside the cluster {}; `from_outside` in the profile asks through it, too"
+_URL_COMMENT = "add `contains` with some text from the page; otherwise even an empty page passes"
+_PAGE_COMMENT = "only this path is routed here; if it is not a page, use a page below it, or set `status`"
+_BYPASS_NOTE = "requests from inside the cluster {}; set `from_outside` in the profile to test through it too"
 
 Port = tuple[Json, Json]  # a Service, and one of its ports
 
 
 @dataclass(frozen=True, slots=True)
 class _Site:
-    """One page to ask for, and the Services that get the request."""
+    """A discovered website: the page to request, and the Services that receive the request."""
 
     name: str
     entry: Mapping[str, Any]
-    behind: Sequence[Port]
+    backends: Sequence[Port]
     comment: str = ""
     risks: Sequence[str] = ()
     skipped: str = ""  # completes "requests from inside the cluster ...", where they do not pass a load balancer
 
 
-def websites(around: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    """Each website, then the workloads that serve one or speak gRPC."""
-    serving: dict[str, list[DeclaredWorkload]] = {}
-    for one in programs:
-        for service in one.services:
-            serving.setdefault(service["metadata"]["name"], []).append(one)
-    public = [*_routed(around, serving), *_balanced(around, serving)]
+def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+    """Yield the websites that these workloads serve, followed by their workloads and any gRPC servers."""
+    by_service: dict[str, list[DeclaredWorkload]] = {}
+    for workload in programs:
+        for service in workload.services:
+            by_service.setdefault(service["metadata"]["name"], []).append(workload)
+    public = [*_routed_sites(namespace, by_service), *_load_balancer_sites(namespace, by_service)]
     described: dict[str, Found] = {}
-    for site in public or _inside(around, serving):
-        behind = list(dict.fromkeys(one for service, _ in site.behind for one in serving[service["metadata"]["name"]]))
+    for site in public or _internal_sites(namespace, by_service):
+        remaining: list[DeclaredWorkload] = []
+        for service, _ in site.backends:
+            remaining += by_service[service["metadata"]["name"]]
+        remaining = list(dict.fromkeys(remaining))
         names = []
-        while behind:  # those of one kind are one entry
-            group = merged(behind)
-            behind = [one for one in behind[1:] if one not in group.others]
-            names.append(name := site.behind[0][0]["metadata"]["name"] if group.others else group.name)
-            ports = [one for one in site.behind if one[0] in group.services]
-            described.setdefault(name, replace(_serving(group, ports), name=name))
-        yield _website(site, names, described[names[0]].entry)
+        while remaining:  # workloads of the same kind share one entry
+            group = merged(remaining)
+            remaining = [workload for workload in remaining[1:] if workload not in group.others]
+            name = site.backends[0][0]["metadata"]["name"] if group.others else group.name
+            names.append(name)
+            ports = [(service, port) for service, port in site.backends if service in group.services]
+            described.setdefault(name, replace(_describe_web_workload(group, ports), name=name))
+        yield _describe_website(site, names, described[names[0]].entry)
     yield from described.values()
-    covered = {name for found in described.values() for one in found.covers for name in one.names}
-    yield from filter(None, (_speaking_grpc(one) for one in programs if one.name not in covered))
+    covered: set[str] = set()
+    for component in described.values():
+        for workload in component.covers:
+            covered.update(workload.names)
+    yield from filter(
+        None, (_describe_grpc_workload(workload) for workload in programs if workload.name not in covered)
+    )
 
 
-def unfollowed(around: Namespace, found: Sequence[Found]) -> list[str]:
-    """Routes that lead to no workload that was understood."""
-    known = {service["metadata"]["name"] for entry in found for one in entry.covers for service in one.services}
-    lost = (one for one in around.routes if one.service not in known)
-    return list(dict.fromkeys(f"what serves {one.source} behind the Service {one.service}" for one in lost))
+def unfollowed(namespace: Namespace, components: Sequence[Found]) -> list[str]:
+    """Return a note for each route whose Service leads to none of the discovered components."""
+    known: set[str] = set()
+    for component in components:
+        for workload in component.covers:
+            known.update(service["metadata"]["name"] for service in workload.services)
+    unresolved = (route for route in namespace.routes if route.service not in known)
+    return list(dict.fromkeys(f"what serves {route.source} behind the Service {route.service}" for route in unresolved))
 
 
-def _website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> Found:
-    entry, comments = dict(site.entry), {"url": site.comment or _ANY_PAGE}
+def _describe_website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> Found:
+    """Build a website's profile entry. `names` are its workloads, and `server` is the entry of the first."""
+    entry, comments = dict(site.entry), {"url": site.comment or _URL_COMMENT}
     if page := entry.get("page"):
-        own = server.get("health", "") if "health_port" not in server else ""
-        entry["page"], comments["page"] = own if page.endswith("/") and own.startswith(page) else page, _ITS_PATH
-    what = f"a website at {entry['url']}{entry.get('page', '')}, served by {', '.join(names)}"
-    unseen = [_FROM_INSIDE.format(site.skipped)] if site.skipped else []
-    return Found("web", site.name, what, {**entry, "workloads": list(names)}, site.risks, unseen, comments)
+        health_path = server.get("health", "") if "health_port" not in server else ""
+        if page.endswith("/") and health_path.startswith(page):
+            entry["page"] = health_path
+        comments["page"] = _PAGE_COMMENT
+    summary = f"a website at {entry['url']}{entry.get('page', '')}, served by {', '.join(names)}"
+    unseen = [_BYPASS_NOTE.format(site.skipped)] if site.skipped else []
+    return Found("web", site.name, summary, {**entry, "workloads": list(names)}, site.risks, unseen, comments)
 
 
-def _routed(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
-    """A site for each backend of each host: a page tells only of the workload to which it is routed."""
-    services, paths = around.index("services").by_name, dict[tuple[str, str], list[Route]]()
+def _routed_sites(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
+    """Yield a website for each backend of each routed host, because a page tests only the workload that serves it."""
+    services, paths = namespace.index("services").by_name, dict[tuple[str, str], list[Route]]()
 
     def rank(route: Route) -> tuple[bool, bool, int, bool]:
-        """The root; then a path that has the health page below it, which is known to be a page; then the shortest."""
-        one = serving[route.service][0]
-        health = _health(one, one.target(_port(services[route.service], route)))[0]
+        """Return a sort key that prefers the root, then a path that contains the health page, then the shortest."""
+        workload = by_service[route.service][0]
+        health = _http_probe(workload, workload.target(_route_port(services[route.service], route)))[0]
         return route.path != "/", not health.startswith(route.path), len(route.path), not route.secure
 
-    for route in sorted((one for one in around.routes if one.service in serving), key=rank):
-        if not _is_grpc(serving[route.service][0], _port(services[route.service], route)):
+    for route in sorted((route for route in namespace.routes if route.service in by_service), key=rank):
+        if not _is_grpc(by_service[route.service][0], _route_port(services[route.service], route)):
             paths.setdefault((route.host, route.path), []).append(route)
-    asked: dict[str, list[set[str]]] = {}
+    covered: dict[str, list[set[str]]] = {}
     for (host, path), routes in paths.items():
-        first, names = routes[0], {one.service: one for one in routes}
-        if any(names.keys() <= known for known in asked.setdefault(host, [])):
+        first, names = routes[0], {route.service: route for route in routes}
+        if any(names.keys() <= known for known in covered.setdefault(host, [])):
             continue
-        asked[host].append(set(names))
-        behind = [(services[name], _port(services[name], route)) for name, route in names.items()]
+        covered[host].append(set(names))
+        backends = [(services[name], _route_port(services[name], route)) for name, route in names.items()]
         risks: list[Finding] = []
         if first.kind == "Ingress":
-            risks.extend(rules.detect_unserved_ingress(first.body, around.classes, around.controllers))
-        more = f" {path.strip('/').replace('/', ' ') or first.service}" if asked[host][1:] else ""
-        known = first.address or around.entrance or first.kind != "Ingress"
-        if (public := host or first.address) and "*" not in public and known:
-            entry = _public(first) | ({"page": path} if path != "/" else {})
-            yield _Site(public + more, entry, behind, "", risks, _skipped(around, first))
-        else:  # its address is unknown, so the Service is asked
-            comment = f"customers come through {first.source}: put in its url and address"
-            name, skipped = f"{first.body['metadata']['name']}{more} site", skip(in_front((), [first]))
-            yield _Site(name, _inner(*behind[0]), behind, comment, risks, skipped)
+            risks.extend(rules.detect_unserved_ingress(first.body, namespace.classes, namespace.controllers))
+        suffix = ""
+        if len(covered[host]) > 1:
+            suffix = " " + (path.strip("/").replace("/", " ") or first.service)
+        reachable = first.address or namespace.entrance or first.kind != "Ingress"
+        public = host or first.address
+        if public and "*" not in public and reachable:
+            entry = _public_url_entry(first)
+            if path != "/":
+                entry["page"] = path
+            yield _Site(public + suffix, entry, backends, "", risks, _describe_bypass(namespace, first))
+        else:  # the route's address is unknown, so requests go to the Service
+            comment = f"customers come through {first.source}: set `url` and `address` to match it"
+            name, skipped = f"{first.body['metadata']['name']}{suffix} site", skip(in_front((), [first]))
+            yield _Site(name, _service_url_entry(*backends[0]), backends, comment, risks, skipped)
 
 
-def _skipped(around: Namespace, route: Route) -> str:
-    """The Service of an ingress controller is mostly in another namespace, which is not read here."""
-    own = [one for one in around.all("services") if balancer_of(one) == route.address]
-    if own or not is_address(route.address):
-        return skip(short_cut(own, [route.address]))
+def _describe_bypass(namespace: Namespace, route: Route) -> str:
+    """Return a phrase that says which load balancer in-cluster requests to a route bypass, or "" if none.
+
+    This is often uncertain, because the ingress controller's Service is usually in another namespace, which is not
+    read.
+    """
+    balancers = [service for service in namespace.all("services") if balancer_of(service) == route.address]
+    if balancers or not is_address(route.address):
+        return skip(short_cut(balancers, [route.address]))
     return f"may skip {in_front((), [route])}"
 
 
-def _public(route: Route) -> dict[str, str]:
+def _public_url_entry(route: Route) -> dict[str, str]:
+    """Return the profile's `url` for a route, and its `address` if the route has both a host name and an address."""
     port = f":{route.public_port}" if route.public_port else ""
-    url = f"{'https' if route.secure else 'http'}://{route.host or bracketed(route.address)}{port}"
-    return {"url": url} | ({"address": bracketed(route.address) + port} if route.host and route.address else {})
+    scheme = "https" if route.secure else "http"
+    entry = {"url": f"{scheme}://{route.host or bracketed(route.address)}{port}"}
+    if route.host and route.address:
+        entry["address"] = bracketed(route.address) + port
+    return entry
 
 
-def _balanced(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
-    """Services with a load balancer, other than that of the routes' own controller."""
-    taken = {word for one in around.routes for word in (one.address, one.service)}
-    for service, port in _with_pages(around, serving):
+def _load_balancer_sites(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
+    """Yield a website for each HTTP Service with a load balancer, unless a route already covers it."""
+    taken = {route.address for route in namespace.routes} | {route.service for route in namespace.routes}
+    for service, port in _http_ports(namespace, by_service):
         name, address = service["metadata"]["name"], balancer_of(service)
         if address and taken.isdisjoint((name, address)):
             yield _Site(
                 f"{name} site",
-                _inner(service, port, bracketed(address)),
+                _service_url_entry(service, port, bracketed(address)),
                 [(service, port)],
                 skipped=skip(short_cut([service], [address])),
             )
 
 
-def _inside(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
-    """Websites that only a Service exposes; one for each workload."""
-    asked: set[DeclaredWorkload] = set()
-    for service, port in _with_pages(around, serving):
+def _internal_sites(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
+    """Yield one website for each workload that only a cluster-internal HTTP Service exposes."""
+    covered: set[DeclaredWorkload] = set()
+    for service, port in _http_ports(namespace, by_service):
         name = service["metadata"]["name"]
-        if not asked.issuperset(behind := serving[name]):
-            asked.update(behind)
-            yield _Site(f"{name if behind[1:] else behind[0].name} site", _inner(service, port), [(service, port)])
+        workloads = by_service[name]
+        if not covered.issuperset(workloads):
+            covered.update(workloads)
+            site_name = name if len(workloads) > 1 else workloads[0].name
+            yield _Site(f"{site_name} site", _service_url_entry(service, port), [(service, port)])
 
 
-def _with_pages(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[Port]:
-    """The first such port of each Service; those with the most workloads first, headless ones last."""
-    services = [one for one in around.all("services") if one["metadata"]["name"] in serving]
-    for service in sorted(services, key=lambda one: (_is_headless(one), -len(serving[one["metadata"]["name"]]))):
-        one, ports = serving[service["metadata"]["name"]][0], service["spec"].get("ports", [])
-        pages = [port for port in ports if _has_pages(one, port)]
-        # Volumes and a protocol of its own: a store, whose HTTP port is for its administrators.
-        others = [port for port in ports if port not in pages and not pattern("web.no_pages").search(_said(one, port))]
-        if pages and not (one.is_stateful and others):
+def _http_ports(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[Port]:
+    """Yield each Service with its first HTTP port. Those with the most workloads come first, and headless
+    ones last.
+    """
+    services = [body for body in namespace.all("services") if body["metadata"]["name"] in by_service]
+    for service in sorted(services, key=lambda body: (_is_headless(body), -len(by_service[body["metadata"]["name"]]))):
+        workload, ports = by_service[service["metadata"]["name"]][0], service["spec"].get("ports", [])
+        pages = [port for port in ports if _serves_pages(workload, port)]
+        # A workload with volumes and another protocol is a store, whose HTTP port is for administrators.
+        others = [
+            port
+            for port in ports
+            if port not in pages and not pattern("web.no_pages").search(_port_names(workload, port))
+        ]
+        if pages and not (workload.is_stateful and others):
             yield service, pages[0]
 
 
@@ -166,67 +202,96 @@ def _is_headless(service: Json) -> bool:
     return bool(service["spec"].get("clusterIP") == "None")
 
 
-def _inner(service: Json, port: Json, host: str = "") -> Mapping[str, str]:
+def _service_url_entry(service: Json, port: Json, host: str = "") -> Mapping[str, str]:
+    """Return the profile's `url` for a Service port. `host` replaces the Service's name."""
     secure = port["port"] == 443 or "https" in f"{port.get('name')} {port.get('appProtocol')}"
     number = "" if port["port"] == (443 if secure else 80) else f":{port['port']}"
-    return {"url": f"{'https' if secure else 'http'}://{host or service['metadata']['name']}{number}"}
+    scheme = "https" if secure else "http"
+    return {"url": f"{scheme}://{host or service['metadata']['name']}{number}"}
 
 
-def _port(service: Json, route: Route) -> Json:
-    """The port of a Service that a route means, else the first."""
+def _route_port(service: Json, route: Route) -> Json:
+    """Return the Service port that a route refers to, or else the Service's first port."""
     ports: Sequence[Json] = service["spec"].get("ports") or [{"port": 80}]
-    found = (one for key in ("port", "name", "targetPort") for one in ports if one.get(key) == route.port)
-    return next(found, ports[0])
+    for key in ("port", "name", "targetPort"):
+        for port in ports:
+            if port.get(key) == route.port:
+                return port
+    return ports[0]
 
 
-def _said(one: DeclaredWorkload, port: Json) -> str:
-    """What the Service and the container call a port."""
-    own = [its for part in one.containers for its in part.get("ports", []) if its["containerPort"] == one.target(port)]
-    return " ".join(filter(None, (port.get("appProtocol"), *(its.get("name") for its in (port, *own)))))
+def _port_names(workload: DeclaredWorkload, port: Json) -> str:
+    """Return a Service port's appProtocol and name, and the name of its container port, joined by spaces."""
+    names = [port.get("appProtocol"), port.get("name")]
+    for container in workload.containers:
+        for container_port in container.get("ports", []):
+            if container_port["containerPort"] == workload.target(port):
+                names.append(container_port.get("name"))
+    return " ".join(filter(None, names))
 
 
-def _has_pages(one: DeclaredWorkload, port: Json) -> bool:
-    said = _said(one, port)
-    if pattern("web.no_pages").search(said) or _is_grpc(one, port):
+def _serves_pages(workload: DeclaredWorkload, port: Json) -> bool:
+    """Return whether a Service port appears to serve web pages, by its name, its number or an HTTP probe on it."""
+    port_names = _port_names(workload, port)
+    if pattern("web.no_pages").search(port_names) or _is_grpc(workload, port):
         return False
-    usual = port["port"] in hint("web.usual_ports") or _health(one, one.target(port))[1] == one.target(port)
-    return usual or any(map(pattern("web.pages").search, said.split()))
+    if port["port"] in hint("web.usual_ports"):
+        return True
+    target = workload.target(port)
+    _, probe_port = _http_probe(workload, target)
+    return probe_port == target or any(map(pattern("web.pages").search, port_names.split()))
 
 
-def _is_grpc(one: DeclaredWorkload, port: Json) -> bool:
-    return "grpc" in _said(one, port) or one.target(port) == _grpc_probe(one)
+def _is_grpc(workload: DeclaredWorkload, port: Json) -> bool:
+    """Return whether a Service port serves gRPC, by its name or a gRPC probe on it."""
+    return "grpc" in _port_names(workload, port) or workload.target(port) == _grpc_probe_port(workload)
 
 
-def _grpc_probe(one: DeclaredWorkload) -> int:
-    probes = (part.get(kind, {}) for part in one.containers for kind in ("readinessProbe", "livenessProbe"))
-    return next((int(probe["grpc"]["port"]) for probe in probes if "grpc" in probe), 0)
+def _grpc_probe_port(workload: DeclaredWorkload) -> int:
+    """Return the port of the workload's first gRPC probe, or 0 if it has none."""
+    for container in workload.containers:
+        for kind in ("readinessProbe", "livenessProbe"):
+            if "grpc" in container.get(kind, {}):
+                return int(container[kind]["grpc"]["port"])
+    return 0
 
 
-def _health(one: DeclaredWorkload, port: int) -> tuple[str, int]:
-    """Path and port of a plain HTTP probe of the container that has this port; one on that port is preferred."""
-    probes = [_container(one, port).get(kind, {}).get("httpGet") for kind in ("readinessProbe", "livenessProbe")]
+def _http_probe(workload: DeclaredWorkload, port: int) -> tuple[str, int]:
+    """Return the path and port of a plain HTTP probe of the container that has this port, or ("", 0).
+
+    A probe on that same port is preferred.
+    """
+    probes = [
+        _container_with_port(workload, port).get(kind, {}).get("httpGet")
+        for kind in ("readinessProbe", "livenessProbe")
+    ]
     plain = [probe for probe in probes if probe and probe.get("scheme", "HTTP") == "HTTP"]
-    found = [(str(probe.get("path", "/")), one.target({"port": 0, "targetPort": probe["port"]})) for probe in plain]
-    return min(found, key=lambda probe: probe[1] != port, default=("", 0))
+    candidates = [
+        (str(probe.get("path", "/")), workload.target({"port": 0, "targetPort": probe["port"]})) for probe in plain
+    ]
+    return min(candidates, key=lambda probe: probe[1] != port, default=("", 0))
 
 
-def _container(one: DeclaredWorkload, port: int) -> Json:
-    has_it = (part for part in one.containers if any(its["containerPort"] == port for its in part.get("ports", [])))
-    return next(has_it, one.containers[0])
+def _container_with_port(workload: DeclaredWorkload, port: int) -> Json:
+    """Return the container that declares this port, or else the first container."""
+    for container in workload.containers:
+        if any(declared["containerPort"] == port for declared in container.get("ports", [])):
+            return container
+    return workload.containers[0]
 
 
-def _serving(workload: DeclaredWorkload, ports: Sequence[Port]) -> Found:
-    """Describe a workload that serves a website behind these ports of Services."""
+def _describe_web_workload(workload: DeclaredWorkload, ports: Sequence[Port]) -> Found:
+    """Build the profile entry and the findings of a workload that serves a website through these Service ports."""
     port = workload.target(ports[0][1])
-    container = _container(workload, port)
+    container = _container_with_port(workload, port)
     services = list({service["metadata"]["name"]: service for service, _ in ports}.values())
     entry = workload.entry(container) | workload.reached(port, services) | {"port": port}
-    health_path, health_port = _health(workload, port)
+    health_path, health_port = _http_probe(workload, port)
     if health_path:
         entry["health"] = health_path
     if health_port not in (0, port):
         entry["health_port"] = health_port
-    scaling, comments, autoscaler_findings = _autoscaler(workload)
+    scaling, comments, autoscaler_findings = _describe_autoscaler(workload)
     if scaling:
         entry.pop("replicas", None)
         entry.update(scaling)
@@ -236,7 +301,7 @@ def _serving(workload: DeclaredWorkload, ports: Sequence[Port]) -> Found:
     return Found(
         "workloads",
         workload.name,
-        _what(workload),
+        _summary(workload),
         entry,
         findings,
         comments=comments,
@@ -245,52 +310,60 @@ def _serving(workload: DeclaredWorkload, ports: Sequence[Port]) -> Found:
     )
 
 
-def _speaking_grpc(one: DeclaredWorkload) -> Found | None:
-    ports = [(service, port) for service in one.balanced for port in service["spec"].get("ports", [])]
-    for service, port in (pair for pair in ports if _is_grpc(one, pair[1])):
-        number = one.target(port)
-        entry = one.entry(_container(one, number)) | one.reached(number, [service]) | {"port": number, "grpc": number}
-        return Found(
-            "workloads",
-            one.name,
-            f"{_what(one)}, which speaks gRPC; only your own features can try it",
-            entry,
-            covers=[one],
-        )
+def _describe_grpc_workload(workload: DeclaredWorkload) -> Found | None:
+    """Build the profile entry of a workload that serves gRPC, or return None if it does not."""
+    for service in workload.balanced:
+        for port in service["spec"].get("ports", []):
+            if _is_grpc(workload, port):
+                number = workload.target(port)
+                entry = workload.entry(_container_with_port(workload, number)) | workload.reached(number, [service])
+                entry |= {"port": number, "grpc": number}
+                summary = f"{_summary(workload)}, which speaks gRPC; only your own features can test it"
+                return Found("workloads", workload.name, summary, entry, covers=[workload])
     return None
 
 
-def _what(one: DeclaredWorkload) -> str:
-    kind = f"{len(one.parts)} {one.kind}s" if one.others else f"a {one.kind}"
-    return f"{kind} with {one.size} replica{'s' if one.size > 1 else ''}"
+def _summary(workload: DeclaredWorkload) -> str:
+    """Return a phrase such as "a Deployment with 2 replicas"."""
+    kind = f"{len(workload.parts)} {workload.kind}s" if workload.others else f"a {workload.kind}"
+    noun = "replicas" if workload.size > 1 else "replica"
+    return f"{kind} with {workload.size} {noun}"
 
 
-def _autoscaler(one: DeclaredWorkload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
-    """The workload's HPA as profile keys, comments on them, and the risk of missing metrics."""
-    for body in one.around.all("horizontalpodautoscalers"):
-        spec, aim = body["spec"], body["spec"]["scaleTargetRef"]
-        if aim["kind"] != one.kind or aim["name"] not in one.names:
+def _describe_autoscaler(workload: DeclaredWorkload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
+    """Return the profile keys for the workload's HPA, comments for those keys, and findings about missing metrics."""
+    for body in workload.around.all("horizontalpodautoscalers"):
+        spec, scale_target = body["spec"], body["spec"]["scaleTargetRef"]
+        if scale_target["kind"] != workload.kind or scale_target["name"] not in workload.names:
             continue
-        if one.others:
-            return {"replicas": {"at_least": len(one.parts)}}, {"replicas": "an HPA decides it"}, []
-        name, least = body["metadata"]["name"], spec.get("minReplicas", 1)
-        wanted = {
+        if workload.others:
+            return (
+                {"replicas": {"at_least": len(workload.parts)}},
+                {"replicas": "an HPA sets the number of replicas"},
+                [],
+            )
+        name, min_replicas = body["metadata"]["name"], spec.get("minReplicas", 1)
+        metric_targets = {
             metric["resource"]["name"]: metric["resource"]["target"]
             for metric in spec.get("metrics", [])
             if "resource" in metric
         }
-        found = {
+        values = {
             "name": name,
-            "min": least,
+            "min": min_replicas,
             "max": spec["maxReplicas"],
-            "cpu_percent": wanted.get("cpu", {}).get("averageUtilization"),
-            "memory_average": wanted.get("memory", {}).get("averageValue"),
+            "cpu_percent": metric_targets.get("cpu", {}).get("averageUtilization"),
+            "memory_average": metric_targets.get("memory", {}).get("averageValue"),
         }
-        blind = list(rules.detect_blind_autoscaler(body))
-        known = {key: value for key, value in found.items() if value is not None}
+        findings = list(rules.detect_blind_autoscaler(body))
+        autoscaler = {key: value for key, value in values.items() if value is not None}
         try:
-            Autoscaler.model_validate(known)
+            Autoscaler.model_validate(autoscaler)
         except ValidationError:  # the profile needs targets that this HPA does not use
-            return {"replicas": {"at_least": least}}, {"replicas": f"the HPA {name} decides it"}, blind
-        return {"autoscaler": known}, {}, blind
+            return (
+                {"replicas": {"at_least": min_replicas}},
+                {"replicas": f"the HPA {name} sets the number of replicas"},
+                findings,
+            )
+        return {"autoscaler": autoscaler}, {}, findings
     return {}, {}, []

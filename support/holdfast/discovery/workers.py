@@ -1,4 +1,4 @@
-"""Recognises the workers of job queues, and proposes `background` for the websites whose jobs they may do."""
+"""Recognises the workers of job queues, and proposes a `background` key for the websites that they may work for."""
 
 from __future__ import annotations
 
@@ -9,48 +9,66 @@ from holdfast.discovery.hints import named_in, pattern
 from holdfast.discovery.uses import named_by
 from holdfast.discovery.workload import DeclaredWorkload, Found, program_of
 
-_NO_JOB = "add `job` and `running`, or WB-115 is skipped"
+_BACKGROUND_COMMENT = "add `job` and `running` to test background jobs; otherwise WB-115 is skipped"
 
 
-def with_workers(found: Sequence[Found], programs: Sequence[DeclaredWorkload]) -> list[Found]:
-    """The same entries, and one for each worker among the programs that they do not cover."""
-    covered = {part for entry in found for one in entry.covers for part in one.parts}
-    taken = {entry.name for entry in found}
-    workers = [entry for one in programs if one not in covered and one.size for entry in _worker(one)]
-    workers = [replace(one, name=f"{one.name} worker") if one.name in taken else one for one in workers]
-    covers = {one.name: one.covers for one in found}
-    sites = {
-        one.name: {sign for name in one.entry["workloads"] for part in covers[name] for sign in _signs(part)}
-        for one in (found if workers else ())
-        if one.section == "web"
-    }
-    signs = {one.name: _signs(one.covers[0]) for one in workers}
+def with_workers(components: Sequence[Found], programs: Sequence[DeclaredWorkload]) -> list[Found]:
+    """Return the components, followed by the job workers among the remaining workloads in `programs`.
 
-    def told(one: Found) -> Found:
-        own = [name for name in signs if one.name in sites and (len(sites) == 1 or signs[name] & sites[one.name])]
-        entry, comments = {**one.entry, "background": {"workers": own}}, {**one.comments, "background": _NO_JOB}
-        return replace(one, entry=entry, comments=comments) if own else one
+    A website gets a `background` key if it shares a dependency with a worker, or if it is the only website.
+    """
+    covered: set[DeclaredWorkload] = set()
+    for component in components:
+        for workload in component.covers:
+            covered.update(workload.parts)
+    covers = {component.name: component.covers for component in components}
+    workers: list[Found] = []
+    for workload in programs:
+        if workload not in covered and workload.size:
+            for worker in _detect_worker(workload):
+                workers.append(replace(worker, name=f"{worker.name} worker") if worker.name in covers else worker)
+    if not workers:
+        return list(components)
+    worker_dependencies = {worker.name: _dependencies(worker.covers[0]) for worker in workers}
+    site_count = sum(component.section == "web" for component in components)
 
-    return [*map(told, found), *workers]
+    def add_background(site: Found) -> Found:
+        """Return the website with a `background` key that lists its workers, if it has any."""
+        site_dependencies: set[str] = set()
+        for name in site.entry["workloads"]:
+            for workload in covers[name]:
+                site_dependencies |= _dependencies(workload)
+        names = [name for name, used in worker_dependencies.items() if site_count == 1 or used & site_dependencies]
+        if not names:
+            return site
+        entry = {**site.entry, "background": {"workers": names}}
+        return replace(site, entry=entry, comments={**site.comments, "background": _BACKGROUND_COMMENT})
+
+    updated = [add_background(component) if component.section == "web" else component for component in components]
+    return [*updated, *workers]
 
 
-def _worker(one: DeclaredWorkload) -> Iterator[Found]:
-    """By its command; else by its name, if nothing calls it."""
-    commands = [(container, one.sources(container).command) for container in one.containers]
+def _detect_worker(workload: DeclaredWorkload) -> Iterator[Found]:
+    """Yield a profile entry if the workload is a job worker, judging by its command or, without a Service,
+    its name.
+    """
+    commands = [(container, workload.sources(container).command) for container in workload.containers]
     known = [(container, queue) for container, text in commands if (queue := named_in("workers.commands", text))]
-    container, queue = known[0] if known else (one.containers[0], "")
-    said = f"{one.name} {program_of(container)} {one.sources(container).command}"
-    by_name = pattern("workers.names").search(said) and not pattern("workers.others").search(said)
-    if queue or (by_name and one.kind == "Deployment" and not one.services):
-        entry = one.entry(container)
-        for scaler in one.around.all("horizontalpodautoscalers"):
-            if (aim := scaler["spec"]["scaleTargetRef"])["name"] == one.name and aim["kind"] == one.kind:
+    container, queue = known[0] if known else (workload.containers[0], "")
+    signature = f"{workload.name} {program_of(container)} {workload.sources(container).command}"
+    by_name = pattern("workers.names").search(signature) and not pattern("workers.others").search(signature)
+    if queue or (by_name and workload.kind == "Deployment" and not workload.services):
+        entry = workload.entry(container)
+        for scaler in workload.around.all("horizontalpodautoscalers"):
+            target = scaler["spec"]["scaleTargetRef"]
+            if target["name"] == workload.name and target["kind"] == workload.kind:
                 entry["replicas"] = {"at_least": max(1, scaler["spec"].get("minReplicas", 1))}
-        size = f"{one.size} replica{'s' if one.size > 1 else ''}"
-        what = f"a {one.kind} with {size}, {f'a worker of {queue}' if queue else 'a worker by its name'}"
-        yield Found("workloads", one.name, what, entry, covers=[one])
+        noun = "replicas" if workload.size > 1 else "replica"
+        role = f"a worker of {queue}" if queue else "a worker, judging by its name"
+        summary = f"a {workload.kind} with {workload.size} {noun}, {role}"
+        yield Found("workloads", workload.name, summary, entry, covers=[workload])
 
 
-def _signs(one: DeclaredWorkload) -> set[str]:
-    """What a website and its workers have in common: an image, a Secret, or a host such as the queue."""
-    return {*named_by(one), *(f"image {container.get('image')}" for container in one.containers[:1])}
+def _dependencies(workload: DeclaredWorkload) -> set[str]:
+    """Return the image, Secrets and hosts that a workload uses. A website usually shares some with its workers."""
+    return {*named_by(workload), *(f"image {container.get('image')}" for container in workload.containers[:1])}

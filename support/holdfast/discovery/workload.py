@@ -21,28 +21,32 @@ from holdfast.kube.meshes import own_containers
 from holdfast.kube.workloads import is_finished
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
-_NO_WORKLOADS = {*_KINDS.values(), "ReplicaSet", "Job", "Node"}  # as owners of pods
-_PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
+_BUILT_IN_OWNERS = {*_KINDS.values(), "ReplicaSet", "Job", "Node"}  # as owners of pods
+_PERSISTENT_VOLUME_KINDS = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
 
 
 @dataclass(frozen=True, slots=True)
 class Data:
-    """Of a store. `save` and `restore` are scripts for its container, to stdout and from stdin; empty: not known."""
+    """Whether a store's data is persistent, and how to back it up before a fix replaces its pod.
+
+    `save` and `restore` are shell scripts for its container, which write to stdout and read from stdin. They are empty
+    if no such script is known.
+    """
 
     lasts: bool  # whether it outlives a pod
     container: str
-    suffix: str  # of the file
+    suffix: str  # of the backup file
     save: str
     restore: str
     remark: str = ""  # what else the restore does
-    need_volume: Sequence[Rule] = ()  # whose change brings one with it
+    need_volume: Sequence[Rule] = ()  # the rules whose fix adds a volume
 
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """Something that a profile can describe, in words and as the profile says it."""
+    """A discovered store, website or workload, with its description, its proposed profile entry and its findings."""
 
-    section: str  # of the profile; empty: it cannot be described there
+    section: str  # of the profile; empty if it cannot be put into a profile
     name: str
     what: str  # completes "<name> is ..."
     entry: Mapping[str, Any]
@@ -51,14 +55,15 @@ class Found:
     comments: Mapping[str, str] = field(default_factory=dict)  # entry key -> YAML comment
     covers: Sequence[DeclaredWorkload] = ()  # the workloads that it accounts for, its poolers among them
     shut_out: Sequence[str] = ()  # NetworkPolicies that keep the observer out, each with the remedy
-    ways: Sequence[str] = ()  # of a store: every way in, as `writes_to` names it
-    clients: Sequence[DeclaredWorkload] = ()  # of a store outside the cluster: the workloads that name it
-    # What mends a finding of its own technology in this installation; nothing where that is not known.
+    ways: Sequence[str] = ()  # a store's endpoints, in the notation of `writes_to`
+    clients: Sequence[DeclaredWorkload] = ()  # the workloads that refer to an external store
+    # Builders of the technology-specific fixes for this installation. They return no changes if no fix is known.
     changes: Mapping[Rule, Callable[[Finding], Sequence[Change]]] = field(default_factory=dict, compare=False)
     data: Data | None = field(default=None, compare=False)
 
     @property
     def findings(self) -> list[Finding]:
+        """The `risks` as Finding objects. Plain texts get a generic rule."""
         return as_findings(self.risks, rules.OTHER)
 
 
@@ -69,23 +74,27 @@ class DeclaredWorkload:
     around: Namespace
     kind: str
     body: Json
-    others: Sequence[DeclaredWorkload] = ()  # of its kind, which are one with it: further members, or versions
+    others: Sequence[DeclaredWorkload] = ()  # workloads of the same kind merged into it: further members, or versions
 
     @property
     def parts(self) -> list[DeclaredWorkload]:
+        """This workload and those that were merged into it."""
         return [self, *self.others]
 
     @property
     def names(self) -> list[str]:
-        return [one.name for one in self.parts]
+        """The Kubernetes names of this workload and of those that were merged into it."""
+        return [part.name for part in self.parts]
 
     @property
     def owner(self) -> str:
-        """<Kind>/<name> of the custom resource that owns it; empty when none does."""
-        return "".join(f"{one['kind']}/{one['name']}" for one in self.body["metadata"].get("ownerReferences", [])[:1])
+        """`<Kind>/<name>` of the resource that owns the workload, or "" if it has no owner."""
+        owners = _owners(self.body)
+        return "/".join(owners[0]) if owners else ""
 
     @property
     def is_stateful(self) -> bool:
+        """Whether the workload has volumeClaimTemplates."""
         return bool(self.body["spec"].get("volumeClaimTemplates"))
 
     @property
@@ -99,165 +108,227 @@ class DeclaredWorkload:
 
     @property
     def size(self) -> int:
-        """Its desired replicas; the original count if holdfast has scaled it to zero."""
-        awake = (self.body["metadata"].get("annotations") or {}).get(AWAKE_SIZE)
-        everywhere = self.body.get("status", {}).get("desiredNumberScheduled", 1)  # of a DaemonSet
-        return int(awake or self.body["spec"].get("replicas", everywhere)) + sum(one.size for one in self.others)
+        """The desired number of replicas, or the original number if holdfast has scaled the workload to zero."""
+        original = (self.body["metadata"].get("annotations") or {}).get(AWAKE_SIZE)
+        scheduled = self.body.get("status", {}).get("desiredNumberScheduled", 1)  # of a DaemonSet
+        return int(original or self.body["spec"].get("replicas", scheduled)) + sum(other.size for other in self.others)
 
     @property
     def template(self) -> Json:
+        """The pod spec in the workload's template."""
         spec: Json = self.body["spec"]["template"]["spec"]
         return spec
 
     @property
     def containers(self) -> Sequence[Json]:
+        """The containers of the pod template, without those of a service mesh."""
         return own_containers(self.template)
 
     @property
     def labels(self) -> Mapping[str, str]:
-        found: Mapping[str, str] = self.body["spec"]["template"].get("metadata", {}).get("labels") or {}
-        return found
+        """The labels of the pod template."""
+        labels: Mapping[str, str] = self.body["spec"]["template"].get("metadata", {}).get("labels") or {}
+        return labels
 
     @cached_property
     def pods(self) -> Sequence[Json]:
-        """Its pods, except finished and terminating ones."""
-        sets = self.around.index("replicasets").by_name
+        """The workload's pods, except finished and terminating ones."""
+        replica_sets = self.around.index("replicasets").by_name
 
         def owns(body: Json) -> bool:
-            """The selector of a stable Deployment may match its canary, too. An unread ReplicaSet counts as own."""
-            between = (name for kind, name in _owners(body) if kind == "ReplicaSet")
-            return (self.kind, self.name) in _owners(body) or any(one not in sets or owns(sets[one]) for one in between)
+            """Return whether this workload owns the pod or ReplicaSet. An unreadable ReplicaSet is assumed to be its
+            own.
+
+            The selector is not enough, because that of a stable Deployment may match its canary too.
+            """
+            parents = (name for kind, name in _owners(body) if kind == "ReplicaSet")
+            return (self.kind, self.name) in _owners(body) or any(
+                name not in replica_sets or owns(replica_sets[name]) for name in parents
+            )
 
         selected = self.around.index("pods").selected(self.body["spec"]["selector"])
-        own = [pod for pod in selected if owns(pod) and _lives(pod)]
-        return [*own, *(pod for one in self.others for pod in one.pods)]
+        pods = [pod for pod in selected if owns(pod) and _is_live(pod)]
+        for other in self.others:
+            pods.extend(other.pods)
+        return pods
 
     @cached_property
     def services(self) -> Sequence[Json]:
-        """The Services that select its pods, or would as soon as one has the role that no pod has just now."""
-        own, pods = {pod["metadata"]["name"] for pod in self.pods}, self.around.index("pods")
+        """The Services that select the workload's pods, including those that select a role that no pod has
+        right now.
+        """
+        pod_names, pods = {pod["metadata"]["name"] for pod in self.pods}, self.around.index("pods")
 
-        def is_own(selector: Mapping[str, str]) -> bool:
-            if any(selector.items() <= one.labels.items() for one in self.parts):
+        def selects_workload(selector: Mapping[str, str]) -> bool:
+            """Return whether a selector matches this workload's template or pods, or currently matches no
+            pod at all.
+            """
+            if any(selector.items() <= part.labels.items() for part in self.parts):
                 return True
-            behind = {pod["metadata"]["name"] for pod in pods.selected({"matchLabels": selector})}
-            return not behind or not own.isdisjoint(behind)
+            selected = {pod["metadata"]["name"] for pod in pods.selected({"matchLabels": selector})}
+            return not selected or not pod_names.isdisjoint(selected)
 
-        found = self.around.selecting("services", [one.labels for one in self.parts])
-        return [service for service in found if is_own(service["spec"]["selector"])]
+        candidates = self.around.selecting("services", [part.labels for part in self.parts])
+        return [service for service in candidates if selects_workload(service["spec"]["selector"])]
 
     def services_for(self, role: str) -> list[Json]:
-        """Those that select only the pods that are "leading", or only those that are "copying"."""
-        fits = pattern(f"any.{role}").fullmatch
-        return [one for one in self.services if any(is_role(k) and fits(v) for k, v in one["spec"]["selector"].items())]
+        """Return the Services that select only the primary (`role` "leading") or only replicas ("copying")."""
+        matches_role = pattern(f"any.{role}").fullmatch
+        services: list[Json] = []
+        for service in self.services:
+            if any(is_role(key) and matches_role(value) for key, value in service["spec"]["selector"].items()):
+                services.append(service)
+        return services
 
     def target(self, port: Json) -> int:
-        """The container port behind a port of a Service."""
-        named = {one.get("name", ""): one["containerPort"] for part in self.containers for one in part.get("ports", [])}
+        """Return the number of the container port that a Service port forwards to."""
+        by_name: dict[str, int] = {}
+        for container in self.containers:
+            for declared in container.get("ports", []):
+                by_name[declared.get("name", "")] = declared["containerPort"]
         target = port.get("targetPort") or port["port"]
-        return int(named.get(target) or port["port"]) if isinstance(target, str) else int(target)
+        return int(by_name.get(target) or port["port"]) if isinstance(target, str) else int(target)
 
     def leading_to(self, port: int) -> list[Json]:
-        """Its Services with a cluster IP that lead to this port; the first headless one if there is none."""
-        found = [one for one in self.services if any(self.target(its) == port for its in one["spec"].get("ports", []))]
-        return [one for one in found if one["spec"].get("clusterIP") != "None"] or found[:1]
+        """Return the Services with a cluster IP that forward to this container port, or else the first headless one."""
+        services: list[Json] = []
+        for service in self.services:
+            if port in map(self.target, service["spec"].get("ports", [])):
+                services.append(service)
+        return [service for service in services if service["spec"].get("clusterIP") != "None"] or services[:1]
 
     @property
     def balanced(self) -> Sequence[Json]:
-        """Its Services with a cluster IP; the first headless one if there is none."""
-        return [one for one in self.services if one["spec"].get("clusterIP") != "None"] or self.services[:1]
+        """The workload's Services that have a cluster IP, or else its first headless one."""
+        return [service for service in self.services if service["spec"].get("clusterIP") != "None"] or self.services[:1]
 
     def entry(self, container: Json, usual_port: int = 0) -> dict[str, Any]:
-        """The profile keys that identify it and this container; the port only if it is not the usual one."""
-        found: dict[str, Any] = {self.kind.lower(): self.names if self.others else self.name}
+        """Return the profile keys that identify the workload and this container. `port` is omitted if it is
+        `usual_port`.
+        """
+        keys: dict[str, Any] = {self.kind.lower(): self.names if self.others else self.name}
         if self.kind not in _KINDS.values():
-            found = {"owner": f"{self.kind}/{self.name}"}
-        if self.size != 1 or self.kind == "DaemonSet":  # nodes come and go
-            found["replicas"] = {"at_least": 1} if self.kind == "DaemonSet" else self.size
+            keys = {"owner": f"{self.kind}/{self.name}"}
+        if self.kind == "DaemonSet":  # nodes come and go
+            keys["replicas"] = {"at_least": 1}
+        elif self.size != 1:
+            keys["replicas"] = self.size
         if container["name"] != self.containers[0]["name"]:
-            found["container"] = container["name"]
+            keys["container"] = container["name"]
         if usual_port and (port := port_of(container, usual_port)) != usual_port:
-            found["port"] = port
-        return found
+            keys["port"] = port
+        return keys
 
     def reached(self, port: int, services: Sequence[Json] | None = None) -> dict[str, Any]:
-        """The profile's `service` key for these Services (default: those to `port`), with ports that differ from it."""
-        told = []
-        for service in self.leading_to(port) if services is None else services:
+        """Return the profile's `service` key for these Services, by default those that forward to `port`.
+
+        A Service's port numbers are appended to its name if they differ from `port`.
+        """
+        if services is None:
+            services = self.leading_to(port)
+        names: list[str] = []
+        for service in services:
             ports = service["spec"].get("ports", [])
-            numbers = [int(one["port"]) for one in [one for one in ports if self.target(one) == port] or ports]
-            more = f":{','.join(map(str, numbers))}" if numbers and numbers != [port] else ""
-            told.append(f"{service['metadata']['name']}{more}")
-        return {"service": told if len(told) > 1 else told[0]} if told else {}
+            matching = [service_port for service_port in ports if self.target(service_port) == port]
+            numbers = [int(service_port["port"]) for service_port in matching or ports]
+            suffix = f":{','.join(map(str, numbers))}" if numbers and numbers != [port] else ""
+            names.append(f"{service['metadata']['name']}{suffix}")
+        if not names:
+            return {}
+        return {"service": names if len(names) > 1 else names[0]}
 
     def server(self, port: int, names: re.Pattern[str], other: int = 0) -> Json | None:
-        """The container that listens on this port, or runs a program of such a name; None when there is none.
+        """Return the container that runs a store's server, or None if there is none.
 
-        What is looked at is the name of the image, that of the container, and its command. One that listens on the
-        `other` port is something else, whatever it is called.
+        It either listens on `port`, or its image, name or command matches `names` and it does not listen on the port
+        `other`. Exporters, idle clients and an application's private sidecars are ignored.
         """
         for container in self.containers:
-            words = f"{program_of(container)} {self.sources(container).command}"
-            ports = [one["containerPort"] for one in container.get("ports", [])]
-            known = port in ports or (names.search(words.replace("\n", " ")) and other not in ports)
-            idles = not ports and not self.services and pattern("any.clients").search(words)
-            helps = idles or pattern("any.helpers").search(program_of(container))
-            if known and not helps and not self._is_private(container):
+            signature = f"{program_of(container)} {self.sources(container).command}"
+            ports = [declared["containerPort"] for declared in container.get("ports", [])]
+            matches = port in ports or (names.search(signature.replace("\n", " ")) and other not in ports)
+            is_idle_client = not ports and not self.services and pattern("any.clients").search(signature)
+            is_helper = is_idle_client or pattern("any.helpers").search(program_of(container))
+            if matches and not is_helper and not self._is_private_sidecar(container):
                 return dict(container)
         return None
 
-    def _is_private(self, container: Json) -> bool:
-        """Whether it is a sidecar of an application: Services lead to the Deployment, but none to this container."""
+    def _is_private_sidecar(self, container: Json) -> bool:
+        """Return whether the container is a sidecar of a Deployment whose Services lead only to its first
+        container.
+        """
         if self.kind != "Deployment" or container["name"] == self.containers[0]["name"]:
             return False
-        public = {self.target(port) for service in self.services for port in service["spec"].get("ports", [])}
-        return bool(public) and public <= {one["containerPort"] for one in self.containers[0].get("ports", [])}
+        exposed: set[int] = set()
+        for service in self.services:
+            exposed.update(map(self.target, service["spec"].get("ports", [])))
+        return bool(exposed) and exposed <= {port["containerPort"] for port in self.containers[0].get("ports", [])}
 
     def is_replica_only(self, container: Json) -> bool:
-        """Whether it is configured as a replica of another workload, as in some Helm charts."""
+        """Return whether the container is configured as a replica of another workload, as in some Helm charts."""
         settings = self.settings(container)
         modes = [settings[name] for name in filter(pattern("any.replication_mode").fullmatch, settings)]
         return any(map(pattern("any.copying").fullmatch, modes))
 
     def sources(self, container: Json) -> Sources:
+        """Return a reader for a container's environment variables, mounted files and Secret references."""
         return Sources(self.around, self.template, container)
 
     def settings(self, container: Json) -> Mapping[str, str]:
-        """The variables of a container whose values are no secret."""
+        """Return a container's environment variables. Values from a Secret are empty."""
         return self.sources(container).settings
 
     def text(self, container: Json, but: re.Pattern[str] | None = None) -> str:
-        """Its image, the files that it or an init container reads, its variables as NAME=value, and its command.
+        """Return a container's whole configuration as one text, for pattern matching.
 
-        That is the order in which they override each other. `but`: names of files to leave out.
+        It has the image, the files that the container or an init container mounts, the variables as NAME=value, and the
+        command, so later parts override earlier ones. Files whose names match `but` are left out.
         """
-        own, early = self.sources(container), map(self.sources, self.template.get("initContainers", []))
-        variables = (f"{name}={value}" for name, value in own.settings.items())
-        files = dict.fromkeys(one.files(but) for one in (*early, own))
-        return "\n".join([program_of(container), *files, *variables, own.command])
+        main, init_sources = self.sources(container), map(self.sources, self.template.get("initContainers", []))
+        variables = (f"{name}={value}" for name, value in main.settings.items())
+        files = dict.fromkeys(sources.files(but) for sources in (*init_sources, main))
+        return "\n".join([program_of(container), *files, *variables, main.command])
 
     def password(self, container: Json, names: Sequence[str]) -> tuple[str, str]:
-        """See `Sources.credential`. An init container may get it in its place, and write a file."""
-        early = [self.sources(one).credential(names) for one in self.template.get("initContainers", [])]
-        found = [self.sources(container).credential(names), *(one for one in early if "/" in one[0])]
-        return next((one for one in found if one[0]), ("", ""))
+        """Find the password variable that matches one of the patterns `names`.
+
+        Return its reference (`<secret>/<key>` or `env:NAME`) and its name, or two empty strings. An init container's
+        Secret counts too, because it may write the password to a file for the server.
+        """
+        reference, variable = self.sources(container).credential(names)
+        if reference:
+            return reference, variable
+        for init_container in self.template.get("initContainers", []):
+            reference, variable = self.sources(init_container).credential(names)
+            if "/" in reference:
+                return reference, variable
+        return "", ""
 
     def kinship(self, other: DeclaredWorkload) -> int:
-        """How much speaks for both belonging to one installation: owner, name, labels, or that it names the other."""
+        """Return a score for how likely both workloads belong to one installation, or 0 if nothing suggests it.
+
+        It counts a shared owner, shared release labels, and a mention of `other` in this workload's configuration.
+        """
         shared = [
             key for key, _ in self.labels.items() & other.labels.items() if pattern("any.release_labels").fullmatch(key)
         ]
-        names = "|".join(re.escape(one["metadata"]["name"]) for one in (other.body, *other.services))
-        said = re.search(rf"(?<![\w-])({names})(-\d+)?(?![\w-])", "\n".join(map(self.text, self.containers)))
-        return 4 * bool(said) + 4 * bool(self.owner and self.owner == other.owner) + len(shared)
+        names = "|".join(re.escape(body["metadata"]["name"]) for body in (other.body, *other.services))
+        mentions_other = re.search(rf"(?<![\w-])({names})(-\d+)?(?![\w-])", "\n".join(map(self.text, self.containers)))
+        score = len(shared)
+        if mentions_other:
+            score += 4
+        if self.owner and self.owner == other.owner:
+            score += 4
+        return score
 
     def shut_out(self, *ports: int) -> list[str]:
-        """The NetworkPolicies that keep the observer from these ports, with the remedy."""
-        there = self.around.all("networkpolicies")
-        labels = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels] if there else []
-        return list(
-            dict.fromkeys(filter(None, (policies.shut_out(self.around.name, there, one, ports) for one in labels)))
-        )
+        """Return warnings, each with a fix, about NetworkPolicies that block the observer from these ports."""
+        network_policies = self.around.all("networkpolicies")
+        if not network_policies:
+            return []
+        label_sets = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
+        warnings = (policies.shut_out(self.around.name, network_policies, labels, ports) for labels in label_sets)
+        return list(dict.fromkeys(filter(None, warnings)))
 
     def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[Finding]:
         """Yield the findings that any workload can have. They are defined in findings/rules.py."""
@@ -272,7 +343,7 @@ class DeclaredWorkload:
         return [replace(part, others=()) for part in self.parts]
 
     def strangers(self, service: Json) -> list[str]:
-        """Running pods outside any workload, such as a Job's, that the Service also selects."""
+        """Return the names of the running Job pods and ownerless pods that the Service also selects."""
         return [
             pod["metadata"]["name"]
             for pod in self.around.index("pods").selected({"matchLabels": service["spec"]["selector"]})
@@ -280,8 +351,10 @@ class DeclaredWorkload:
         ]
 
     def volume(self, container: Json) -> dict[str, Any]:
-        """The volume of each pod, as a profile says it; empty when the workload makes none for them."""
-        paths = {one["name"]: one["mountPath"] for one in container.get("volumeMounts", [])}
+        """Return the profile's `volume` key for the first claim template that the container mounts, or an
+        empty dict.
+        """
+        paths = {mount["name"]: mount["mountPath"] for mount in container.get("volumeMounts", [])}
         for claim in () if self.others else self.body["spec"].get("volumeClaimTemplates", []):
             name, size = claim["metadata"]["name"], claim["spec"]["resources"]["requests"]["storage"]
             if name in paths:
@@ -289,68 +362,90 @@ class DeclaredWorkload:
         return {}
 
     def has_lasting_volume(self, container: Json) -> bool:
-        """Whether anything that the container mounts outlives its pod."""
+        """Return whether the container mounts any persistent storage."""
         return bool(self.lasting_paths(container))
 
     def lasting_paths(self, container: Json) -> list[str]:
-        """Where the container mounts something that outlives its pod."""
-        claimed = {one["metadata"]["name"] for one in self.body["spec"].get("volumeClaimTemplates", [])}
-        lasting = {one["name"] for one in self.template.get("volumes", []) if any(kind in one for kind in _PERSISTENT)}
-        return [one["mountPath"] for one in container.get("volumeMounts", []) if one["name"] in claimed | lasting]
+        """Return the paths at which the container mounts persistent storage."""
+        claimed = {claim["metadata"]["name"] for claim in self.body["spec"].get("volumeClaimTemplates", [])}
+        persistent = {
+            volume["name"]
+            for volume in self.template.get("volumes", [])
+            if any(kind in volume for kind in _PERSISTENT_VOLUME_KINDS)
+        }
+        return [
+            mount["mountPath"] for mount in container.get("volumeMounts", []) if mount["name"] in claimed | persistent
+        ]
 
 
-def workloads(around: Namespace) -> list[DeclaredWorkload]:
-    """Every workload in the namespace with at least one replica."""
-    found = [DeclaredWorkload(around, kind, body) for plural, kind in _KINDS.items() for body in around.all(plural)]
-    return [one for one in (*found, *_of_other_owners(around)) if one.size]
+def workloads(namespace: Namespace) -> list[DeclaredWorkload]:
+    """Return every workload in the namespace that has at least one replica."""
+    candidates: list[DeclaredWorkload] = []
+    for plural, kind in _KINDS.items():
+        candidates.extend(DeclaredWorkload(namespace, kind, body) for body in namespace.all(plural))
+    candidates.extend(_custom_resource_workloads(namespace))
+    return [workload for workload in candidates if workload.size]
 
 
-def _of_other_owners(around: Namespace) -> Iterator[DeclaredWorkload]:
-    """Custom resources that own ReplicaSets or pods, each as if it were a Deployment."""
+def _custom_resource_workloads(namespace: Namespace) -> Iterator[DeclaredWorkload]:
+    """Yield the custom resources that own ReplicaSets or pods, each modelled as if it were a Deployment."""
     owned: dict[tuple[str, str], list[Json]] = {}
-    for body in (*around.all("replicasets"), *filter(_lives, around.all("pods"))):
-        for owner in (one for one in _owners(body) if one[0] not in _NO_WORKLOADS):
-            owned.setdefault(owner, []).append(body)
+    for body in (*namespace.all("replicasets"), *filter(_is_live, namespace.all("pods"))):
+        for kind, name in _owners(body):
+            if kind not in _BUILT_IN_OWNERS:
+                owned.setdefault((kind, name), []).append(body)
     for (kind, name), bodies in owned.items():
-        sets = sorted((one["spec"] for one in bodies if "template" in one["spec"]), key=lambda one: -one["replicas"])
-        first = sets[0]["template"] if sets else bodies[0]
-        every = [one["metadata"].get("labels") or {} for one in ([first] if sets else bodies)]
-        labels = {key: value for key, value in every[0].items() if all(one.get(key) == value for one in every)}
+        replica_sets = [body["spec"] for body in bodies if "template" in body["spec"]]
+        if replica_sets:
+            largest = max(replica_sets, key=lambda replica_set: replica_set["replicas"])
+            pods = [largest["template"]]
+            size = sum(replica_set["replicas"] for replica_set in replica_sets)
+        else:
+            pods = bodies
+            size = len(bodies)
+        label_sets = [pod["metadata"].get("labels") or {} for pod in pods]
+        labels = {
+            key: value for key, value in label_sets[0].items() if all(other.get(key) == value for other in label_sets)
+        }
         selector = {"matchLabels": {key: value for key, value in labels.items() if "hash" not in key}}
-        template = {"metadata": {"labels": labels}, "spec": first["spec"]}
-        size = sum(one["replicas"] for one in sets) if sets else len(bodies)
+        template = {"metadata": {"labels": labels}, "spec": pods[0]["spec"]}
         spec = {"replicas": size, "selector": selector, "template": template}
-        yield DeclaredWorkload(around, kind, {"metadata": {"name": name}, "spec": spec})
+        yield DeclaredWorkload(namespace, kind, {"metadata": {"name": name}, "spec": spec})
 
 
 def merged(several: Sequence[DeclaredWorkload]) -> DeclaredWorkload:
-    """As one; those of another kind than the first, which a profile cannot name beside it, are left out."""
+    """Combine several Deployments or several StatefulSets into one workload.
+
+    Those of another kind than the first are left out, because one profile entry cannot mix kinds.
+    """
     first = several[0]
-    others = [one for one in several[1:] if one.kind == first.kind in ("Deployment", "StatefulSet")]
+    others = [workload for workload in several[1:] if workload.kind == first.kind in ("Deployment", "StatefulSet")]
     return replace(first, others=others) if others else first
 
 
 def nearest(one: DeclaredWorkload, candidates: Sequence[DeclaredWorkload]) -> DeclaredWorkload | None:
-    """The one to which it belongs, if anything says so or there is no other."""
+    """Return the candidate that is most closely related to the workload `one`, or the only candidate, or None."""
     best = max(candidates, key=one.kinship, default=None)
     return best if best and (len(candidates) == 1 or one.kinship(best)) else None
 
 
 def program_of(container: Json) -> str:
-    """The name of its image, then its own."""
+    """Return "<image name> <container name>", without the image's registry and tag."""
     image = str(container.get("image", "")).rpartition("/")[2].partition("@")[0].partition(":")[0]
     return f"{image} {container['name']}"
 
 
 def _owners(body: Json) -> list[tuple[str, str]]:
-    return [(one["kind"], one["name"]) for one in body["metadata"].get("ownerReferences", [])]
+    """Return the kind and name of each of an object's owners."""
+    return [(owner["kind"], owner["name"]) for owner in body["metadata"].get("ownerReferences", [])]
 
 
-def _lives(pod: Json) -> bool:
+def _is_live(pod: Json) -> bool:
+    """Return whether a pod is neither finished nor terminating."""
     return not is_finished(pod) and "deletionTimestamp" not in pod["metadata"]
 
 
 def port_of(container: Json, usual: int) -> int:
-    """The port on which a container listens: the usual one, unless it names only others."""
-    named = [int(one["containerPort"]) for one in container.get("ports", [])]
-    return usual if usual in named or not named else named[0]
+    """Return the default port `usual`, or the container's first port if it declares only other ports."""
+    declared = [int(port["containerPort"]) for port in container.get("ports", [])]
+    return usual if usual in declared or not declared else declared[0]

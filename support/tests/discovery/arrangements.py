@@ -1,4 +1,4 @@
-"""Namespaces as a cluster shows them: shapes of objects that were read from running ones, as short as they may be."""
+"""Fake namespaces with typical installations. The objects are trimmed copies of those in real clusters."""
 
 from __future__ import annotations
 
@@ -18,37 +18,44 @@ Change = Callable[[FakeApi], object]
 
 
 def run(api: FakeApi, kind: str, name: str, container: Json, size: int = 3, **spec: Any) -> Json:
-    """A workload with a disruption budget, and with an instance on each of its machines; `spec` is that of its pods."""
+    """Add a workload with a PodDisruptionBudget and one ready pod per node, and return it. `spec` extends
+    the pod spec.
+    """
     labels = {"app": name}
-    ready = {"name": name, "image": f"docker.io/library/{name}:1", "readinessProbe": PROBE, **container}
-    template = {"metadata": {"labels": labels}, "spec": {"containers": [ready], **spec}}
+    full_container = {"name": name, "image": f"docker.io/library/{name}:1", "readinessProbe": PROBE, **container}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [full_container], **spec}}
     selector = {"matchLabels": labels}
     owner = {"Deployment": "ReplicaSet"}.get(kind, kind)
     if owner != kind:
-        own = {"labels": {**labels, "pod-template-hash": ""}, "ownerReferences": [{"kind": kind, "name": name}]}
-        api.put("replicasets", name, NS, metadata=own)
+        replica_set_metadata = {
+            "labels": {**labels, "pod-template-hash": ""},
+            "ownerReferences": [{"kind": kind, "name": name}],
+        }
+        api.put("replicasets", name, NS, metadata=replica_set_metadata)
     for number in range(size):
         metadata = {"labels": dict(labels), "ownerReferences": [{"kind": owner, "name": name}]}
-        place = {"nodeName": f"machine-{number}", **template["spec"]}
-        api.put("pods", f"{name}-{number}", NS, metadata=metadata, spec=place, status=RUNNING)
+        pod_spec = {"nodeName": f"machine-{number}", **template["spec"]}
+        api.put("pods", f"{name}-{number}", NS, metadata=metadata, spec=pod_spec, status=RUNNING)
     api.put("poddisruptionbudgets", name, NS, spec={"maxUnavailable": 1, "selector": selector})
-    whole = {"replicas": size, "selector": selector, "template": template}
-    return api.put(f"{kind.lower()}s", name, NS, metadata=dict(SINCE), spec=whole, status={"readyReplicas": size})
+    workload_spec = {"replicas": size, "selector": selector, "template": template}
+    return api.put(
+        f"{kind.lower()}s", name, NS, metadata=dict(SINCE), spec=workload_spec, status={"readyReplicas": size}
+    )
 
 
 def claim(name: str = "data", size: str = "1Gi") -> list[Json]:
-    """The volumes that a StatefulSet makes for its instances."""
+    """Build the volumeClaimTemplates of a StatefulSet."""
     return [{"metadata": {"name": name}, "spec": {"resources": {"requests": {"storage": size}}}}]
 
 
 def lead(api: FakeApi, name: str, port: int, **selector: str) -> Json:
-    """A Service; without a selector somebody else says where it leads."""
+    """Add a Service and return it. Without a selector, its endpoints are managed by something else."""
     spec = {"clusterIP": "10.0.0.1", "ports": [{"port": port, "targetPort": port}], "type": "ClusterIP"}
     return api.put("services", name, NS, spec={**spec, **({"selector": selector} if selector else {})})
 
 
 def secret(name: str, key: str) -> Json:
-    """The source of a variable."""
+    """Build the `valueFrom` of an environment variable that comes from a Secret."""
     return {"valueFrom": {"secretKeyRef": {"name": name, "key": key}}}
 
 
@@ -56,7 +63,7 @@ SAFE = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8, "synchronous_mode": True,
 
 
 def under_patroni(**settings: Any) -> FakeApi:
-    """Three members of Patroni 4, which keeps its records in ConfigMaps; safe but for these settings."""
+    """Return a fake cluster with three Patroni 4 members that use ConfigMaps. `settings` override safe defaults."""
     api = FakeApi()
     variables = [
         {"name": "PATRONI_SUPERUSER_USERNAME", "value": "postgres"},
@@ -79,7 +86,7 @@ def under_patroni(**settings: Any) -> FakeApi:
 
 
 def under_cnpg(**spec: Any) -> FakeApi:
-    """Three members of CloudNativePG 1.30; safe but for these entries of the specification."""
+    """Return a fake cluster with three CloudNativePG 1.30 members. `spec` overrides safe defaults."""
     api = FakeApi()
     container = {
         "name": "postgres",
@@ -91,28 +98,28 @@ def under_cnpg(**spec: Any) -> FakeApi:
         role = "primary" if number == 1 else "replica"
         labels = {"cnpg.io/cluster": "orders", "cnpg.io/podRole": "instance", "cnpg.io/instanceRole": role}
         metadata = {"labels": labels, "ownerReferences": [{"kind": "Cluster", "name": "orders"}]}
-        shape = {"containers": [container], "volumes": volumes, "nodeName": f"machine-{number}"}
-        api.put("pods", f"orders-{number}", NS, metadata=metadata, spec=shape, status=RUNNING)
+        pod_spec = {"containers": [container], "volumes": volumes, "nodeName": f"machine-{number}"}
+        api.put("pods", f"orders-{number}", NS, metadata=metadata, spec=pod_spec, status=RUNNING)
     for name, role in (("orders", "replica"), ("orders-primary", "primary")):
         selector = {"matchLabels": {"cnpg.io/cluster": "orders", "cnpg.io/instanceRole": role}}
         api.put("poddisruptionbudgets", name, NS, spec={"minAvailable": 1, "selector": selector})
-    first = {"initdb": {"database": "app", "owner": "app"}}
+    bootstrap = {"initdb": {"database": "app", "owner": "app"}}
     settings = {"synchronous": {"method": "any", "number": 1}, "parameters": {"shared_buffers": "32MB"}}
-    whole = {"instances": 3, "bootstrap": first, "postgresql": settings, "storage": {"size": "1Gi"}, **spec}
+    cluster_spec = {"instances": 3, "bootstrap": bootstrap, "postgresql": settings, "storage": {"size": "1Gi"}, **spec}
     status = {"currentPrimary": "orders-1", "writeService": "orders-rw"}
-    api.put("clusters", "orders", NS, metadata=dict(SINCE), spec=whole, status=status)
+    api.put("clusters", "orders", NS, metadata=dict(SINCE), spec=cluster_spec, status=status)
     return api
 
 
 def as_usual(api: FakeApi) -> None:
-    """The operator has not been told to look more often than it does by itself."""
+    """Reset the readiness probes of the CloudNativePG pods to the operator's slower defaults."""
     for number in range(1, 4):
         check = api.get("pods", f"orders-{number}", NS)["spec"]["containers"][0]["readinessProbe"]
         check.update(periodSeconds=10, failureThreshold=3, timeoutSeconds=5)
 
 
 def watched_redis(quorum: int = 2, sentinels: int = 3, more: str = "") -> FakeApi:
-    """Three servers, and the Sentinels that watch them as their file says."""
+    """Return a fake cluster with three Redis servers and their Sentinels. `more` is appended to sentinel.conf."""
     api = FakeApi()
     variables = [{"name": "REDIS_PASSWORD", **secret("sessions", "password")}]
     mounts = [{"name": "data", "mountPath": "/data"}]
@@ -121,10 +128,10 @@ def watched_redis(quorum: int = 2, sentinels: int = 3, more: str = "") -> FakeAp
     lead(api, "sessions", 6379, app="sessions")
     text = f"sentinel monitor mymaster sessions-0.sessions 6379 {quorum}\nsentinel resolve-hostnames yes\n{more}"
     api.put("configmaps", "watching", NS, data={"sentinel.conf": text})
-    watcher: Json = {"image": "redis:7.4", "command": ["redis-sentinel", "/etc/sentinel.conf"]}
-    watcher |= {"volumeMounts": [{"name": "conf", "mountPath": "/etc/sentinel.conf", "subPath": "sentinel.conf"}]}
+    sentinel: Json = {"image": "redis:7.4", "command": ["redis-sentinel", "/etc/sentinel.conf"]}
+    sentinel |= {"volumeMounts": [{"name": "conf", "mountPath": "/etc/sentinel.conf", "subPath": "sentinel.conf"}]}
     volumes = [{"name": "conf", "configMap": {"name": "watching"}}]
-    run(api, "Deployment", "sessions-sentinel", watcher, sentinels, volumes=volumes)
+    run(api, "Deployment", "sessions-sentinel", sentinel, sentinels, volumes=volumes)
     return api
 
 
@@ -132,7 +139,7 @@ QUICK = "sentinel down-after-milliseconds mymaster 5000"
 
 
 def website(**container: Any) -> FakeApi:
-    """Two instances behind an Ingress that somebody else's entrance serves."""
+    """Return a fake cluster with a healthy two-pod website behind an nginx Ingress."""
     api = FakeApi()
     page = {"httpGet": {"path": "/healthz", "port": "http"}}
     server = {"image": "example.org/site:2", "ports": [{"containerPort": 8080, "name": "http"}]}
@@ -148,7 +155,7 @@ def website(**container: Any) -> FakeApi:
 
 
 def on_one_machine(name: str) -> Change:
-    """All instances of a workload are put on the first machine."""
+    """Return a function that moves all pods of the workload `name` to one node."""
 
     def change(api: FakeApi) -> None:
         for (_, pod), body in api.objects.items():

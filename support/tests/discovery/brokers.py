@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import product
 
 from support.tests.discovery.arrangements import Json
 
@@ -18,7 +19,7 @@ def secret(name: str, *keys: str) -> Json:
     return _object("Secret", name, stringData=dict.fromkeys(keys, "hunter2"))
 
 
-def _file(name: str, **lines: object) -> Json:
+def _config_map(name: str, **lines: object) -> Json:
     text = "".join(f"{key} = {value}\n" for key, value in lines.items())
     return _object("ConfigMap", name, data={"settings": text})
 
@@ -32,64 +33,70 @@ def _budget(name: str, labels: Json) -> Json:
     return _object("PodDisruptionBudget", name, spec={"maxUnavailable": 1, "selector": {"matchLabels": labels}})
 
 
-def _pod(image: str, ports: Iterable[int], env: Json, mounts: dict[str, Json]) -> Json:
-    """A value <secret>/<key> of `env` comes from there. `mounts`: path -> volume."""
+def _pod_spec(image: str, ports: Iterable[int], env: Json, mounts: dict[str, Json]) -> Json:
+    """Build a pod spec. An `env` value `<secret>/<key>` becomes a Secret reference. `mounts` maps paths to volumes."""
 
     def variable(name: str, value: str) -> Json:
         source, slash, key = value.partition("/")
         taken = {"valueFrom": {"secretKeyRef": {"name": source, "key": key}}}
         return {"name": name, **(taken if source and slash else {"value": value})}
 
-    volumes = {f"v{number}": one for number, one in enumerate(mounts.items())}
+    volumes = {f"v{number}": mount for number, mount in enumerate(mounts.items())}
     container = {
         "name": image.partition(":")[0].rpartition("/")[2],
         "image": image,
         "ports": [{"containerPort": port} for port in ports],
-        "env": [variable(*one) for one in env.items()],
+        "env": [variable(*item) for item in env.items()],
         "readinessProbe": dict(READY),
         "volumeMounts": [{"name": name, "mountPath": path} for name, (path, _) in volumes.items()],
     }
-    return {"containers": [container], "volumes": [{"name": name, **its} for name, (_, its) in volumes.items()]}
+    return {"containers": [container], "volumes": [{"name": name, **volume} for name, (_, volume) in volumes.items()]}
 
 
-def _set(name: str, labels: Json, size: int, pod: Json, chart: str = "", **spec: object) -> Json:
+def _statefulset(name: str, labels: Json, size: int, pod: Json, chart: str = "", **spec: object) -> Json:
     pod["containers"][0]["volumeMounts"].append({"name": "data", "mountPath": "/data"})
     claim = {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": "8Gi"}}}}
     spec |= {"replicas": size, "selector": {"matchLabels": labels}, "volumeClaimTemplates": [claim]}
-    made = _object("StatefulSet", name, spec={**spec, "template": {"metadata": {"labels": labels}, "spec": pod}})
-    made["metadata"]["labels"] = {"helm.sh/chart": f"{chart}-1.0.0"} if chart else {}
-    return made
+    body = _object("StatefulSet", name, spec={**spec, "template": {"metadata": {"labels": labels}, "spec": pod}})
+    body["metadata"]["labels"] = {"helm.sh/chart": f"{chart}-1.0.0"} if chart else {}
+    return body
 
 
-def _projected(name: str, **more: object) -> Json:
+def _projected_secret(name: str, **more: object) -> Json:
     return {"projected": {"sources": [{"secret": {"name": name, **more}}]}}
 
 
 def bitnami_rabbitmq(size: int = 3) -> list[Json]:
-    """Its rabbitmq.conf is in a Secret, and its pods start one by one."""
+    """Build the objects of Bitnami's RabbitMQ chart: rabbitmq.conf is in a Secret, and the pods start one by one."""
     labels = {"app.kubernetes.io/name": "rabbitmq"}
     env = {"RABBITMQ_USERNAME": "user", "RABBITMQ_PASSWORD_FILE": "/secrets/rabbitmq-password"}
-    pod = _pod("bitnami/rabbitmq:4.1", (5672, 25672, 15672), env, {"/secrets": _projected("mq")})
-    around = [secret("mq", "rabbitmq-password"), _service("mq", labels, 5672, 15672), _budget("mq", labels)]
-    return [_set("mq", labels, size, pod, "rabbitmq", podManagementPolicy="OrderedReady"), *around]
+    pod = _pod_spec("bitnami/rabbitmq:4.1", (5672, 25672, 15672), env, {"/secrets": _projected_secret("mq")})
+    related = [secret("mq", "rabbitmq-password"), _service("mq", labels, 5672, 15672), _budget("mq", labels)]
+    return [_statefulset("mq", labels, size, pod, "rabbitmq", podManagementPolicy="OrderedReady"), *related]
 
 
 def cloudpirates_rabbitmq() -> list[Json]:
-    """With three replicas and otherwise its defaults, by which they do not find each other."""
+    """Build the objects of CloudPirates' RabbitMQ chart with three replicas, which by default do not form a
+    cluster.
+    """
     labels = {"app.kubernetes.io/name": "rabbitmq"}
     env = {"RABBITMQ_DEFAULT_USER": "admin", "RABBITMQ_DEFAULT_PASS": "mq/password"}
-    pod = _pod("rabbitmq:4.3-management", (5672, 15672), env, {"/etc/rabbitmq": {"configMap": {"name": "mq"}}})
-    around = [secret("mq", "password"), _service("mq", labels, 5672), _file("mq", **{"listeners.tcp.default": 5672})]
-    return [_set("mq", labels, 3, pod, "rabbitmq", podManagementPolicy="Parallel"), *around]
+    pod = _pod_spec("rabbitmq:4.3-management", (5672, 15672), env, {"/etc/rabbitmq": {"configMap": {"name": "mq"}}})
+    related = [
+        secret("mq", "password"),
+        _service("mq", labels, 5672),
+        _config_map("mq", **{"listeners.tcp.default": 5672}),
+    ]
+    return [_statefulset("mq", labels, 3, pod, "rabbitmq", podManagementPolicy="Parallel"), *related]
 
 
 def rabbitmq_operator(*ports: int) -> list[Json]:
-    """It makes no PodDisruptionBudget."""
+    """Build the objects that the RabbitMQ cluster operator creates. They include no PodDisruptionBudget."""
     labels, file = {"app.kubernetes.io/name": "mq"}, "default_user.conf"
-    user = _projected("mq-default-user", items=[{"key": file, "path": file}])
-    pod = _pod("rabbitmq:4.2-management", (4369, *ports), {}, {f"/etc/rabbitmq/conf.d/11-{file}": user})
+    user = _projected_secret("mq-default-user", items=[{"key": file, "path": file}])
+    pod = _pod_spec("rabbitmq:4.2-management", (4369, *ports), {}, {f"/etc/rabbitmq/conf.d/11-{file}": user})
     pod["containers"][0]["volumeMounts"][0]["subPath"] = file
-    servers = _set("mq-server", labels, 3, pod, podManagementPolicy="Parallel")
+    servers = _statefulset("mq-server", labels, 3, pod, podManagementPolicy="Parallel")
     servers["metadata"]["ownerReferences"] = [{"kind": "RabbitmqCluster", "name": "mq"}]
     return [servers, secret("mq-default-user", "username", "password", file), _service("mq", labels, *ports)]
 
@@ -97,9 +104,12 @@ def rabbitmq_operator(*ports: int) -> list[Json]:
 def bitnami_kafka(
     name: str = "ev", controllers: int = 3, brokers: int = 0, roles: str = "controller,broker"
 ) -> list[Json]:
-    """Only an init container reads the properties. `roles`: those of the controllers."""
+    """Build the objects of Bitnami's Kafka chart, where only an init container reads the properties.
+
+    `roles` are the process roles of the controllers.
+    """
     selected = {"release": name} | ({} if "broker" in roles else {"app.kubernetes.io/component": "broker"})
-    made = [secret(f"{name}-users", "client-passwords"), _service(name, selected, 9092)]
+    objects = [secret(f"{name}-users", "client-passwords"), _service(name, selected, 9092)]
     settings = {
         "controller.quorum.bootstrap.servers": f"{name}-controller-0.{name}-headless:9093",
         "controller.listener.names": "CONTROLLER",
@@ -108,22 +118,31 @@ def bitnami_kafka(
         "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT,CLIENT:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT",
         "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
     }
-    for part, size, its in (("controller", controllers, roles), ("broker", brokers, "broker"))[: 1 + bool(brokers)]:
-        own, labels = f"{name}-{part}", {"release": name, "app.kubernetes.io/component": part}
-        env = {"KAFKA_CFG_PROCESS_ROLES": its, "KAFKA_CLIENT_USERS": "user1,user2"}
+    parts = [("controller", controllers, roles)]
+    if brokers:
+        parts.append(("broker", brokers, "broker"))
+    for part, size, part_roles in parts:
+        part_name, labels = f"{name}-{part}", {"release": name, "app.kubernetes.io/component": part}
+        env = {"KAFKA_CFG_PROCESS_ROLES": part_roles, "KAFKA_CLIENT_USERS": "user1,user2"}
         env["KAFKA_CLIENT_PASSWORDS_FILE"] = "/secrets/client-passwords"
-        ports = (9092, 9094) if "broker" in its else (9093,)
-        pod = _pod("bitnami/kafka:4.0", ports, env, {"/secrets": _projected(f"{name}-users")})
-        pod["volumes"].append({"name": "files", "configMap": {"name": own}})
+        ports = (9092, 9094) if "broker" in part_roles else (9093,)
+        pod = _pod_spec("bitnami/kafka:4.0", ports, env, {"/secrets": _projected_secret(f"{name}-users")})
+        pod["volumes"].append({"name": "files", "configMap": {"name": part_name}})
         pod["initContainers"] = [{"name": "prepare", "volumeMounts": [{"name": "files", "mountPath": "/files"}]}]
-        made += [_set(own, labels, size, pod, "kafka"), _file(own, **settings), _budget(own, labels)]
-    return made
+        objects += [
+            _statefulset(part_name, labels, size, pod, "kafka"),
+            _config_map(part_name, **settings),
+            _budget(part_name, labels),
+        ]
+    return objects
 
 
 def strimzi(pools: dict[str, str], protocol: str = "PLAINTEXT", **more: object) -> list[Json]:
-    """Three pods for each pool, by its roles, and a Kafka Connect. Each pod has a ConfigMap of its own."""
+    """Build Strimzi's objects: three pods, each with a ConfigMap, for each pool (name -> roles) and for
+    Kafka Connect.
+    """
     cluster = {"strimzi.io/cluster": "ev"}
-    made = [
+    objects = [
         _service("ev-kafka-bootstrap", cluster | {"strimzi.io/broker-role": "true"}, 9091, 9095),
         _budget("ev", cluster),
     ]
@@ -136,13 +155,16 @@ def strimzi(pools: dict[str, str], protocol: str = "PLAINTEXT", **more: object) 
         "sasl.enabled.mechanisms": "",
         **more,
     }
-    for pool, roles, number in ((*one, number) for one in {**pools, "connect": ""}.items() for number in range(3)):
+    for (pool, roles), number in product({**pools, "connect": ""}.items(), range(3)):
         name, is_broker = f"ev-{pool}-{number}", "broker" in roles
         mounts = {"/config": {"configMap": {"name": name}}, "/data": {"persistentVolumeClaim": {"claimName": name}}}
         pod = _object(
-            "Pod", name, spec=_pod("strimzi/kafka:4.3", (8443, 9091, 9095) if is_broker else (8443,), {}, mounts)
+            "Pod", name, spec=_pod_spec("strimzi/kafka:4.3", (8443, 9091, 9095) if is_broker else (8443,), {}, mounts)
         )
         labels = {**cluster, "strimzi.io/pool-name": pool, "strimzi.io/broker-role": str(is_broker).lower()}
         pod["metadata"] |= {"labels": labels, "ownerReferences": [{"kind": "StrimziPodSet", "name": f"ev-{pool}"}]}
-        made += [pod, _file(name, **({"process.roles": roles, **settings} if roles else {"listeners": "http://:8083"}))]
-    return made
+        objects += [
+            pod,
+            _config_map(name, **({"process.roles": roles, **settings} if roles else {"listeners": "http://:8083"})),
+        ]
+    return objects

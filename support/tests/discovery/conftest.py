@@ -11,6 +11,8 @@ from holdfast.kube import Cluster, Unreachable
 
 @pytest.fixture(autouse=True)
 def no_kubelet(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make every exec fail as unreachable, because the fake API server has no kubelet."""
+
     def refuse(*_: object, **__: object) -> NoReturn:
         raise Unreachable(0, "no kubelet", "")
 

@@ -8,12 +8,12 @@ from support.tests.discovery.arrangements import Json
 
 
 def container(name: str, image: str, ports: Sequence[int] = (), args: Sequence[str] = (), **env: str) -> Json:
-    """A variable whose value is `secret:<name>/<key>` comes from there."""
+    """Build a container spec. An `env` value of the form `secret:<name>/<key>` becomes a Secret reference."""
 
     def source(value: str) -> Json:
         secret, _, key = value.removeprefix("secret:").partition("/")
-        kept = value.startswith("secret:")
-        return {"valueFrom": {"secretKeyRef": {"name": secret, "key": key}}} if kept else {"value": value}
+        from_secret = value.startswith("secret:")
+        return {"valueFrom": {"secretKeyRef": {"name": secret, "key": key}}} if from_secret else {"value": value}
 
     return {
         "name": name,
@@ -34,29 +34,37 @@ def workload(
     labels: Mapping[str, str] | None = None,
     config: str = "",
 ) -> list[Json]:
-    """With a budget; its pods have the label app=<name>. `keeper`: <Kind>/<name> of its owner, or its chart."""
-    own = {"app": name, **(labels or {})}
-    owner, _, called = keeper.partition("/")
-    kept = {"ownerReferences": [{"kind": owner, "name": called}]} if called else {"labels": {"helm.sh/chart": keeper}}
+    """Build a workload with its ConfigMap and PodDisruptionBudget. Its pods have the label app=<name>.
+
+    `keeper` is `<Kind>/<name>` of its owner, or the name of its Helm chart.
+    """
+    pod_labels = {"app": name, **(labels or {})}
+    owner, _, owner_name = keeper.partition("/")
+    ownership = (
+        {"ownerReferences": [{"kind": owner, "name": owner_name}]}
+        if owner_name
+        else {"labels": {"helm.sh/chart": keeper}}
+    )
     mounts = [{"name": "data", "mountPath": "/data"}, {"name": "config", "mountPath": "/config"}]
     pod = {
-        "containers": [{**one, "volumeMounts": mounts} for one in containers],
+        "containers": [{**container_spec, "volumeMounts": mounts} for container_spec in containers],
         "volumes": [{"name": "config", "configMap": {"name": name}}],
     }
     selector = {"matchLabels": {"app": name}}
-    spec = {"replicas": replicas, "selector": selector, "template": {"metadata": {"labels": own}, "spec": pod}}
+    spec = {"replicas": replicas, "selector": selector, "template": {"metadata": {"labels": pod_labels}, "spec": pod}}
     if kind == "StatefulSet":
         claim = {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": "8Gi"}}}}
         spec |= {"serviceName": f"{name}-headless", "volumeClaimTemplates": [claim]}
     budget = {"selector": selector, "maxUnavailable": 1}
     return [
-        {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name, **kept}, "spec": spec},
+        {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name, **ownership}, "spec": spec},
         {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"my.cnf": config}},
         {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": name}, "spec": budget},
     ]
 
 
 def service(name: str, app: str, port: int, target: int = 0, *, headless: bool = False, pod: str = "") -> Json:
+    """Build a Service that selects the pods labelled app=<app>, or only the one named `pod`."""
     selector = {"app": app} | ({"statefulset.kubernetes.io/pod-name": pod} if pod else {})
     spec = {"selector": selector, "ports": [{"port": port, "targetPort": target or port}]}
     return {

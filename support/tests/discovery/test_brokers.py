@@ -31,7 +31,7 @@ def _entry(trial: Trial, *keys: str) -> list[object]:
 
 
 def _risks(trial: Trial) -> dict[str, Finding]:
-    return {risk.rule.code: risk for one in trial.seen.found for risk in one.findings}
+    return {risk.rule.code: risk for component in trial.seen.found for risk in component.findings}
 
 
 def _values(finding: Finding) -> object:
@@ -68,7 +68,7 @@ def test_pods_that_start_one_by_one_are_not_all_deleted(tried: Try) -> None:
     assert _values(risk) == {"podManagementPolicy": "Parallel"}
 
 
-def test_the_order_does_no_harm_alone_or_with_a_probe_that_needs_no_peer(tried: Try) -> None:
+def test_ordered_start_is_safe_with_one_pod_or_a_probe_that_needs_no_peer(tried: Try) -> None:
     pinged = brokers.bitnami_rabbitmq()
     _server(pinged)["readinessProbe"] = {"exec": {"command": ["rabbitmq-diagnostics", "-q", "ping"]}}
     assert not _risks(tried(pinged))
@@ -104,7 +104,7 @@ def test_the_operators_account_and_ports(tried: Try, ports: tuple[int, ...], tol
     assert _entry(trial, "port", "tls", "management_port", "management_tls") == told
 
 
-def test_an_account_that_cannot_be_seen_is_asked_for(tried: Try) -> None:
+def test_an_undiscoverable_account_is_reported(tried: Try) -> None:
     documents = brokers.cloudpirates_rabbitmq()
     _server(documents)["env"] = []
     assert "an account: make the user and the Secret" in tried(documents).told
@@ -124,7 +124,7 @@ def test_a_kafka_with_zookeeper_is_never_stopped(tried: Try) -> None:
         tried(brokers.strimzi(COMBINED, **{"zookeeper.connect": "zk:2181"}))
 
 
-def test_the_brokers_defaults_are_told_and_stop_nothing(tried: Try) -> None:
+def test_risky_broker_defaults_are_reported_but_block_no_fault(tried: Try) -> None:
     trial = tried(brokers.bitnami_kafka())
     assert _entry(trial, "service", "port", "user", "password") == ["ev", None, "user1", "ev-users/client-passwords"]
     ((code, risk),) = _risks(trial).items()
@@ -142,21 +142,25 @@ def test_without_a_volume_no_values_are_offered_that_would_empty_it(
     tried: Try, made: Callable[[], list[Json]], code: str
 ) -> None:
     documents = made()
-    del next(one for one in documents if one["kind"] == "StatefulSet")["spec"]["volumeClaimTemplates"]
+    del next(body for body in documents if body["kind"] == "StatefulSet")["spec"]["volumeClaimTemplates"]
     (change,) = _risks(tried(documents))[code].changes
     assert (change.copy, "THIS EMPTIES" in change.before[0].text) == ("", True)
 
 
 def test_two_releases_are_two_kafkas_each_with_its_controllers(tried: Try) -> None:
     trial = tried([*brokers.bitnami_kafka("a", 1, 3, "controller"), *brokers.bitnami_kafka("b", 3, 2)])
-    apart, mixed = sorted(trial.seen.found, key=lambda one: one.name)
+    apart, mixed = sorted(trial.seen.found, key=lambda component: component.name)
     assert (apart.entry["statefulset"], apart.entry["controllers"]) == ("a-broker", {"statefulset": "a-controller"})
     assert (sorted(mixed.entry["statefulset"]), mixed.entry["replicas"]) == (["b-broker", "b-controller"], 5)
-    lacking = [one for one in trial.seen.found if "kafka-controller-quorum" in [its.rule.code for its in one.findings]]
+    lacking = [
+        component
+        for component in trial.seen.found
+        if "kafka-controller-quorum" in [finding.rule.code for finding in component.findings]
+    ]
     assert lacking == [apart]
 
 
-def test_strimzis_pools_are_one_kafka_and_connect_is_none(tried: Try) -> None:
+def test_strimzi_pools_are_one_kafka_without_kafka_connect(tried: Try) -> None:
     trial = tried(brokers.strimzi(APART, **SAFE))
     assert _entry(trial, "owner", "replicas", "service", "port") == [
         "StrimziPodSet/ev-a,ev-b",
@@ -169,7 +173,7 @@ def test_strimzis_pools_are_one_kafka_and_connect_is_none(tried: Try) -> None:
     assert "ev-connect: an auxiliary workload" in trial.told
 
 
-def test_a_change_belongs_in_strimzis_kafka(tried: Try) -> None:
+def test_a_fix_targets_the_strimzi_kafka_resource(tried: Try) -> None:
     risk = _risks(tried(brokers.strimzi(COMBINED, **SAFE, **{"unclean.leader.election.enable": "true"})))
     (change,) = risk["kafka-topic-defaults"].changes
     assert "Add this to the Kafka ev," in change.text
@@ -200,4 +204,6 @@ def test_what_is_scaled_to_zero_is_named(tried: Try) -> None:
     idle[0]["spec"]["replicas"] = 0
     with pytest.raises(Refusal, match="Scaled to 0, and so left out: mq"):
         tried(idle)
-    assert "what is scaled to 0, and so not in the profile: mq" in tried([*idle, *brokers.strimzi(APART)]).told
+    assert (
+        "workloads that are scaled to 0, and so not in the profile: mq" in tried([*idle, *brokers.strimzi(APART)]).told
+    )

@@ -1,4 +1,4 @@
-"""A finding's change names this installation's objects, goes to their source where one keeps them, and does no harm."""
+"""A finding's fix names this installation's objects, targets their chart or operator, and does no harm."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ def _chosen(monkeypatch):
 
 def changes(api, code):
     (finding,) = (
-        one for found in discover(api.cluster(), NS, "").found for one in found.findings if one.rule.code == code
+        finding
+        for found in discover(api.cluster(), NS, "").found
+        for finding in found.findings
+        if finding.rule.code == code
     )
     return finding.changes
 
@@ -69,9 +72,9 @@ def test_a_quicker_liveness_probe_leaves_as_much_time_to_start():
 
 def test_no_page_is_guessed_for_a_probe_and_no_header_repeated():
     guarded = {"httpGet": {**PAGE["httpGet"], "httpHeaders": [{"name": "X-Key", "value": "hidden"}]}}
-    assert [one.copy for one in changes(made.website(livenessProbe={}), "no-restart-after-hang")] == [""]
+    assert [change.copy for change in changes(made.website(livenessProbe={}), "no-restart-after-hang")] == [""]
     api = made.website(readinessProbe=made.PROBE, livenessProbe=guarded)
-    assert [one.copy for one in changes(api, "tcp-readiness-probe")] == [""]
+    assert [change.copy for change in changes(api, "tcp-readiness-probe")] == [""]
 
 
 def test_a_budget_loses_the_setting_that_excludes_the_new_one():
@@ -88,7 +91,7 @@ def test_a_budget_loses_the_setting_that_excludes_the_new_one():
         ({"ownerReferences": [{"kind": "Site", "name": "one"}]}, "belongs in the Site one", {"spec": {"replicas": 2}}),
     ],
 )
-def test_what_somebody_keeps_is_changed_at_its_source(metadata, where, copy):
+def test_a_managed_object_is_changed_at_its_source(metadata, where, copy):
     api = spoilt(made.website(), alone("deployments", "site"), kept("deployments", "site", **metadata))
     (change,) = changes(api, "single-replica")
     assert where in change.text
@@ -138,12 +141,12 @@ def test_a_spread_constraint_is_patched_only_where_that_works(rules, patched):
     assert (bool(change.copy), "restart its pods" in change.text) == (patched, not patched)
 
 
-def test_a_sidecars_hook_is_no_pause_of_the_server():
+def test_a_sidecars_pre_stop_hook_does_not_count_for_the_server():
     api = made.website(lifecycle={})
     sidecar = {"name": "logs", "image": "logs:1", "lifecycle": {"preStop": {"sleep": {"seconds": 5}}}}
     api.get("deployments", "site", NS)["spec"]["template"]["spec"]["containers"].insert(0, sidecar)
     body = patch_of(*changes(api, "no-prestop-pause"))[1]
-    assert [one["name"] for one in body["spec"]["template"]["spec"]["containers"]] == ["site"]
+    assert [container["name"] for container in body["spec"]["template"]["spec"]["containers"]] == ["site"]
 
 
 def test_a_known_chart_gets_its_value_after_the_file_is_written():
@@ -165,9 +168,9 @@ def test_a_redis_is_restarted_only_after_every_server_has_its_file():
 
 def test_no_command_restarts_a_redis_that_would_come_back_empty():
     api = redis(args=["redis-server", "--appendonly", "no"])
-    assert "patch" not in "".join(one.copy for one in changes(api, "redis-writes-without-replica"))
+    assert "patch" not in "".join(change.copy for change in changes(api, "redis-writes-without-replica"))
     del api.get("statefulsets", "sessions", NS)["spec"]["volumeClaimTemplates"]
-    assert [one.copy for one in changes(api, "redis-no-aof")] == [""]
+    assert [change.copy for change in changes(api, "redis-no-aof")] == [""]
 
 
 def test_pods_that_stay_under_on_delete_are_not_waited_for():
@@ -188,7 +191,7 @@ def test_a_script_is_changed_without_being_shown():
     assert edited.stdout == script.replace("appendonly no", "appendonly yes")
 
 
-def test_sentinels_are_told_at_once_and_in_their_file():
+def test_sentinels_are_reconfigured_live_and_in_their_file():
     (change,) = changes(made.watched_redis(more=QUICK.replace("5000", "60000")), "slow-failover")
     assert change.copy.count("SENTINEL SET mymaster down-after-milliseconds 5000") == 3
     assert "configmap/watching -o json | sed 's|down-after-milliseconds mymaster 60000|" in change.copy
@@ -204,11 +207,11 @@ def test_each_manager_is_changed_in_its_own_way():
     target, body = patch_of(*changes(made.under_cnpg(postgresql={}), "postgres-async-replicas"))
     assert target == "clusters.postgresql.cnpg.io/orders"
     assert not [
-        one for found in discover(made.under_cnpg(**body["spec"]).cluster(), NS, "").found for one in found.risks
+        risk for found in discover(made.under_cnpg(**body["spec"]).cluster(), NS, "").found for risk in found.risks
     ]
 
 
-def test_discover_prints_the_command_below_its_sentence():
+def test_discover_prints_the_command_below_its_description():
     lines = list(
         discover(
             spoilt(made.website(), lambda api: api.drop("poddisruptionbudgets", "site", NS)).cluster(), NS, ""
@@ -223,12 +226,12 @@ def test_discover_prints_the_command_below_its_sentence():
     ("options", "seconds"),
     [("check", 6), ("check inter 10s fall 2", 20), ("check inter 9s fastinter 500", 10), ("", 0)],
 )
-def test_the_time_that_a_proxy_takes_to_follow(options, seconds):
+def test_haproxy_failover_detection_delay(options, seconds):
     text = f"listen primary\n  bind :5432\n  default-server {options}\n  server one db-0:5432\n"
     assert bound_ports([text], [5432], pattern("postgres.checks"))[5432].notices_s == seconds
 
 
-def test_a_command_from_the_suites_pod_is_for_whoever_started_it(monkeypatch):
+def test_commands_printed_in_cluster_use_the_callers_context(monkeypatch):
     monkeypatch.setenv("HOLDFAST_PROFILE", "/teams/a b.yaml,/teams/c.yaml")
     monkeypatch.setenv(commands.STARTED_WITH, json.dumps(commands.choice()))
     monkeypatch.setenv("HOLDFAST_KUBECONFIG", "/pod/kubeconfig")

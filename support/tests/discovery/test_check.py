@@ -65,7 +65,7 @@ def checked(api: FakeApi, **database: Any) -> Checked:
     return found
 
 
-def test_a_profile_that_fits() -> None:
+def test_a_profile_that_matches_the_cluster() -> None:
     found = checked(databases())
     assert (found.present, found.differences, found.refusals) == (["orders"], [], [])
     assert [tags & {"PG-101", "PG-102"} for _, tags in found.chosen] == [{"PG-101"}, {"PG-102"}]
@@ -75,7 +75,7 @@ def test_a_profile_that_fits() -> None:
     assert "2 scenarios would run:" in found.lines()
 
 
-def test_all_differences_are_told_at_once() -> None:
+def test_all_differences_are_reported_together() -> None:
     account = {"secret": "orders-db/password", "user": "postgres"}
     found = checked(databases(), replicas=2, service="orders", account=account)
     assert next(found.lines()) == "Different from the profile:"
@@ -99,7 +99,7 @@ def test_a_database_under_cloudnativepg() -> None:
     assert found.present == ["orders"]
 
 
-def test_a_cache_of_which_no_scenario_stops_anything_is_not_said_to_be_hit() -> None:
+def test_a_cache_that_no_scenario_disrupts_is_not_listed_as_a_target() -> None:
     api = databases()
     made.run(api, "StatefulSet", "sessions", {}, 1)
     stores = {"postgres": {"orders": DATABASE}, "redis": {"sessions": {"statefulset": "sessions"}}}
@@ -108,7 +108,7 @@ def test_a_cache_of_which_no_scenario_stops_anything_is_not_said_to_be_hit() -> 
     assert (found.present, found.hit) == (["orders", "sessions"], ["orders: pods of orders-db"])
 
 
-def test_a_system_that_is_asleep_differs_in_nothing() -> None:
+def test_a_system_scaled_to_zero_has_no_differences() -> None:
     api = databases()
     body = api.get("statefulsets", "orders-db", NS)
     body["metadata"]["annotations"], body["spec"]["replicas"] = {"holdfast.dev/awake-size": "3"}, 0
@@ -118,7 +118,7 @@ def test_a_system_that_is_asleep_differs_in_nothing() -> None:
     assert (found.asleep, found.differences) == ("holdfast up --with patroni", [])
 
 
-def test_a_namespace_that_has_not_agreed_to_faults() -> None:
+def test_a_namespace_without_the_fault_label() -> None:
     api = databases()
     api.get("namespaces", NS)["metadata"]["labels"] = {}
     found = checked(api)
@@ -126,16 +126,16 @@ def test_a_namespace_that_has_not_agreed_to_faults() -> None:
     assert found.exit_code == ExitCode.OK  # what breaks nothing can be run
 
 
-def test_missing_rights() -> None:
+def test_missing_rbac_permissions_are_reported() -> None:
     api = databases()
     api.trusted = False
     found = checked(api)
-    assert any("This account may not" in str(one) for one in found.refusals)
+    assert any("This account may not" in str(refusal) for refusal in found.refusals)
     assert found.exit_code == ExitCode.MISSING_RIGHT
-    assert any("may not patch pods/ephemeralcontainers" in one and "skipped" in one for one in found.lines())
+    assert any("may not patch pods/ephemeralcontainers" in line and "skipped" in line for line in found.lines())
 
 
-def test_a_node_whose_pods_are_cut_off_needs_no_right_of_the_janitor(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_partitioning_a_nodes_pods_needs_no_janitor_permission(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checking.rbac, "demand", lambda _, __, uses: asked.extend(uses))
     asked: list[str] = []
     profile = Profile.model_validate({"promises": ["postgres"], "cluster": {"namespace": NS}})
@@ -144,7 +144,7 @@ def test_a_node_whose_pods_are_cut_off_needs_no_right_of_the_janitor(monkeypatch
     assert asked == ["look", "faults"]
 
 
-def test_nothing_is_left_open_for_an_account_with_all_rights() -> None:
+def test_an_account_with_all_permissions_gets_no_caveats() -> None:
     assert checked(databases()).open == []
 
 
@@ -172,7 +172,7 @@ def test_cordoned_nodes(cordoned: int, code: ExitCode) -> None:
     assert found.exit_code == code
 
 
-def test_the_namespace_for_copies_must_have_agreed() -> None:
+def test_the_restore_namespace_must_opt_in() -> None:
     api, restore = databases(), {"namespace": "copies", "rto_s": 60, "rpo_s": 60, "pg_dump": {"cronjob": "dump"}}
     assert "there is no namespace copies" in checked(api, restore=restore).differences[0]
     api.put("namespaces", "copies")

@@ -72,7 +72,7 @@ def test_patroni_before_version_4_with_endpoints_and_labels_of_its_own(tmp_path:
     assert (database.patroni.role_label, database.patroni.leader) == ("spilo-role", "master")
 
 
-def test_in_the_middle_of_a_failover_nobody_knows_the_label_of_the_leader() -> None:
+def test_the_primary_label_is_unknown_during_a_failover() -> None:
     api = made.under_patroni()
     api.get("pods", "orders-db-1", NS)["metadata"]["labels"]["role"] = "replica"
     api.drop("services", "orders-db", NS)
@@ -89,7 +89,7 @@ def test_a_database_under_cloudnativepg(tmp_path: Path) -> None:
     assert "GRANT pg_monitor TO app" in seen(api).profile(), "its owner does not see how the members replicate"
 
 
-def test_a_bare_database_whose_password_no_setting_tells(tmp_path: Path) -> None:
+def test_a_plain_database_without_a_discoverable_password(tmp_path: Path) -> None:
     api = FakeApi()
     made.run(api, "Deployment", "postgres", {"envFrom": [{"secretRef": {"name": "credentials"}}]}, 1)
     found = profile(api, tmp_path).postgres["postgres"]
@@ -136,11 +136,11 @@ def test_sentinels_in_the_pods_of_their_servers(tmp_path: Path) -> None:
     assert (redis.name, redis.sentinel.name, redis.sentinel.container) == ("redis-node", "redis-node", "sentinel")
 
 
-def test_a_server_whose_start_asks_the_sentinels_is_a_server_still() -> None:
+def test_a_server_that_queries_sentinels_at_startup_is_not_a_sentinel() -> None:
     api = made.watched_redis()
     containers = api.get("statefulsets", "sessions", NS)["spec"]["template"]["spec"]["containers"]
     containers[0]["command"] = ["sh", "-c", "redis-cli -h sentinel ping\nexec redis-server"]
-    assert [one.name for one in seen(api).found] == ["sessions"]
+    assert [component.name for component in seen(api).found] == ["sessions"]
 
 
 def test_a_website_behind_an_ingress(tmp_path: Path) -> None:
@@ -152,7 +152,7 @@ def test_a_website_behind_an_ingress(tmp_path: Path) -> None:
     assert (server.port, server.health, server.replicas, server.service) == (8080, "/healthz", 2, "site:80")
 
 
-def test_an_ingress_of_which_nobody_knows_where_its_name_leads(tmp_path: Path) -> None:
+def test_an_ingress_without_a_known_address(tmp_path: Path) -> None:
     api = made.website()
     api.get("ingresses", "site", NS)["status"] = {"loadBalancer": {}}
     assert next(iter(profile(api, tmp_path).web.values())).url == "http://site"
@@ -203,13 +203,16 @@ def test_a_whole_namespace_in_which_names_are_used_twice(tmp_path: Path) -> None
     assert sorted(found.workloads) == ["orders", "site"]
 
 
-def test_helpers_and_followers_are_no_databases() -> None:
+def test_helpers_and_replicas_are_not_drafted_as_databases() -> None:
     api = made.under_patroni()
     made.run(api, "Deployment", "pgbouncer", {"ports": [{"containerPort": 5432}]}, 1)
     made.run(api, "Deployment", "metrics", {"image": "prom/redis_exporter", "ports": [{"containerPort": 9121}]}, 1)
     mode = {"name": "POSTGRES_REPLICATION_MODE", "value": "slave"}
     made.run(api, "StatefulSet", "read", {"ports": [{"containerPort": 5432}], "env": [mode]}, 1)
-    assert [(one.name, one.section) for one in seen(api).found] == [("orders-db", "postgres"), ("read", "")]
+    assert [(component.name, component.section) for component in seen(api).found] == [
+        ("orders-db", "postgres"),
+        ("read", ""),
+    ]
 
 
 def test_members_that_are_workloads_of_their_own_are_one_database(tmp_path: Path) -> None:
@@ -220,17 +223,17 @@ def test_members_that_are_workloads_of_their_own_are_one_database(tmp_path: Path
     assert (database.names, database.replicas) == (["orders-db", "orders-db-b"], 4)
 
 
-def test_a_system_that_is_asleep_is_described_as_it_is_awake(tmp_path: Path) -> None:
+def test_a_system_scaled_to_zero_is_described_with_its_original_size(tmp_path: Path) -> None:
     api = made.under_patroni()
     body = api.get("statefulsets", "orders-db", NS)
     body["metadata"]["annotations"], body["spec"]["replicas"] = {"holdfast.dev/awake-size": "3"}, 0
     for number in range(3):
         api.drop("pods", f"orders-db-{number}", NS)
     assert profile(api, tmp_path).postgres["orders-db"].replicas == 3
-    assert "  on which nodes they run: they are asleep" in seen(api).lines()
+    assert "  which nodes the pods run on, because holdfast has scaled them to zero" in seen(api).lines()
 
 
-def test_nothing_that_is_known_is_told_in_one_sentence() -> None:
+def test_a_namespace_with_nothing_recognised_gets_a_short_error() -> None:
     api = FakeApi()
     api.put("namespaces", NS)
     with pytest.raises(Refusal) as refused:
@@ -247,7 +250,7 @@ def test_a_namespace_that_is_not_there() -> None:
     assert refused.value.exit_code == ExitCode.USAGE
 
 
-def test_what_may_not_be_read_is_named() -> None:
+def test_forbidden_kinds_are_reported() -> None:
     api = made.under_patroni()
     api.failing = {"/ingresses": Forbidden(403, "Forbidden", ""), "/clusters": Forbidden(403, "Forbidden", "")}
     assert seen(api).unread == ["ingresses: Forbidden"]  # no pod speaks for a cluster of CloudNativePG
@@ -264,14 +267,14 @@ def test_what_may_not_be_read_is_named() -> None:
 def test_a_list_that_is_missing_is_named_as_the_cause(error: Unreachable | Forbidden, code: ExitCode) -> None:
     api = made.website()
     api.failing = {"/poddisruptionbudgets": error}
-    assert [risk for one in seen(api).found for risk in one.risks] == []
+    assert [risk for component in seen(api).found for risk in component.risks] == []
     api.failing = {"/services": error}
     with pytest.raises(Refusal, match=f"services: {error.reason}") as refused:
         seen(api)
     assert refused.value.exit_code == code
 
 
-def test_nobody_is_waited_for_any_longer_than_promised() -> None:
+def test_slow_requests_are_abandoned_at_the_timeout() -> None:
     over = threading.Event()
     answers = at_once({"quick": lambda: None, "slow": lambda: over.wait(HUNG_S)}, within=0.2)
     over.set()
@@ -295,7 +298,7 @@ def test_standard_output_is_the_profile_and_nothing_else(
     assert "kubectl --kubeconfig /k --context staging -n" in told.err
 
 
-def test_a_file_that_is_there_is_left_alone(tmp_path: Path) -> None:
+def test_an_existing_output_file_is_not_overwritten(tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
     file.write_text("mine")
     with pytest.raises(Refusal) as refused:

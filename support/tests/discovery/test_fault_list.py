@@ -95,21 +95,21 @@ def test_a_fault_has_its_promises_duration_mechanism_and_pods() -> None:
     assert row(lines, CRASH) == ["once", "exec (SIGKILL)", primary]
     replica = row(lines, "the first copy of the database freezes for up to 40 seconds")
     assert replica == ["40 s", "exec (SIGSTOP)", "one replica of orders-db, now orders-db-0, orders-db-2"]
-    assert not any("Not described" in line or "loses its power" in line for line in lines)
+    assert not any("No declared targets" in line or "loses its power" in line for line in lines)
 
 
-def test_a_primary_that_nobody_was_asked_for_is_not_guessed() -> None:
+def test_an_unknown_primary_is_not_guessed() -> None:
     assert (
         row(listed(databases(), ORDERS), CRASH)[2] == "the primary of orders-db: orders-db-0, orders-db-1, orders-db-2"
     )
 
 
-def test_the_mechanism_is_that_of_the_image_and_the_account(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_mechanism_depends_on_the_image_and_the_account(monkeypatch: pytest.MonkeyPatch) -> None:
     answer(monkeypatch, scripts.PROCESS_1)
     api = databases()
     assert row(listed(api, ORDERS), CRASH)[1] == "ephemeral container (SIGKILL)"
     api.forbidden.add(("patch", "pods/ephemeralcontainers"))
-    assert row(listed(api, ORDERS), CRASH)[1] == "skipped: this account may add no ephemeral container"
+    assert row(listed(api, ORDERS), CRASH)[1] == "skipped: this account may not add an ephemeral container"
 
 
 @pytest.mark.parametrize(
@@ -125,7 +125,7 @@ def test_a_finding_marks_only_the_faults_that_it_stops(rule: Rule, stopped: list
     lines = listed(databases(), ORDERS, powered=True, findings={"orders": [rule.found("it is unsafe")]})
     marked = [lines[at - 2].partition(": ")[2] for at, line in enumerate(lines) if line.endswith(f"of [{rule.code}]")]
     assert {*stopped} <= {*marked}
-    assert all(row(lines, one) and one not in marked for one in injected)
+    assert all(row(lines, step_text) and step_text not in marked for step_text in injected)
 
 
 def test_no_command_is_run_where_the_profile_lacks_exec(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -172,15 +172,15 @@ def test_a_drain_names_the_pods_that_it_would_evict(allow: dict[str, str], line:
 
 
 @pytest.mark.parametrize("allowed", [True, False])
-def test_a_cordon_is_listed_only_with_consent_and_then_with_the_primaries_of_others(allowed: bool) -> None:
+def test_a_cordon_needs_an_opt_in_and_lists_other_teams_primaries(allowed: bool) -> None:
     api = databases()
     roles = {"ledger-1": {"cnpg.io/instanceRole": "primary"}, "ledger-2": {"role": "replica"}}
     for name, labels in (roles | {"stock-0": {"spilo-role": "master"}}).items():
         metadata = {"namespace": "billing", "labels": labels}
         api.put("pods", name, metadata=metadata, spec={"nodeName": "machine-1"}, status=made.RUNNING)
     lines = listed(api, ORDERS | {"allow": {"cordon": "a test cluster"} if allowed else {}}, primaries=PRIMARY)
-    assert ("primaries of others on machine-1: billing/ledger-1, billing/stock-0" in lines) is allowed
-    for words in ("API (cordon, eviction)", "Others may answer a cordon"):
+    assert ("other teams' primaries on machine-1: billing/ledger-1, billing/stock-0" in lines) is allowed
+    for words in ("API (cordon, eviction)", "may react to a cordon"):
         assert any(words in line for line in lines) is allowed
 
 
@@ -214,7 +214,7 @@ def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -
     stopped = row(lines, "every instance of the site is stopped for 20s.")
     assert stopped == ["20 s", "API (scale down)", "all pods of site: site-0, site-1"]
     assert lines[1] == f"scenarios about the whole profile, in the namespace {NS}"
-    assert lines[-3] == "Not described; the guards allow any pod of the profile, for up to 600 s:"
+    assert lines[-3] == "No declared targets; these may hit any pod of the profile, for up to 600 s:"
     assert lines[-2].endswith("prices/prices.feature:7: the price list is torn up")
     assert lines[-1].endswith("prices/prices.feature:11: Scenario: Only its tag tells")
 
@@ -234,7 +234,7 @@ def test_a_large_profile_is_listed_in_part_and_says_so(monkeypatch: pytest.Monke
     caches = {f"cache{number}": {"statefulset": f"cache{number}", "replicas": 30} for number in range(12)}
     body = {"promises": ["redis"], "redis": caches}
     short = listed(api, body)
-    assert short[-1] == "Those of 4 more stores and websites: `holdfast profile check --full` lists them."
+    assert short[-1] == "4 more stores and websites are not shown. Use `holdfast profile check --full`."
     assert "cache0-0 on machine-0" in short[2]
     assert "and 6 more (--full names them)" in " ".join(short)
     assert len(set(asked)) == 8  # one pod of each

@@ -1,4 +1,4 @@
-"""Every kind of finding has one code, a fix and a row in the manual; all readers tell of a rollout that is stuck."""
+"""Every finding has a code, a fix and a row in the manual, and all commands report the same findings."""
 
 from __future__ import annotations
 
@@ -39,12 +39,12 @@ def test_every_rule_is_complete_and_names_real_promises_and_charts() -> None:
         assert rule.chart_values.keys() <= known_charts().keys(), rule.code
 
 
-def test_discover_and_profile_check_tell_the_same_findings(tmp_path: Path) -> None:
+def test_discover_and_profile_check_report_the_same_findings(tmp_path: Path) -> None:
     trial = Trial(manifests("redis-spotahome"), tmp_path)
-    for body in (one for (kind, *_), one in trial.api.objects.items() if kind.endswith("/statefulsets")):
+    for body in (stored for (kind, *_), stored in trial.api.objects.items() if kind.endswith("/statefulsets")):
         body["status"]["updateRevision"] = "new"
-    discovered = {one.rule.code for found in trial.seen.found for one in found.findings}
-    checked = {one.rule.code for findings in trial.checked.findings.values() for one in findings}
+    discovered = {finding.rule.code for found in trial.seen.found for finding in found.findings}
+    checked = {finding.rule.code for findings in trial.checked.findings.values() for finding in findings}
     assert discovered >= {"redis-no-aof", "redis-writes-without-replica"}
     assert checked == discovered | {"outdated-pods"}
     assert "So no fault hits it." in "\n".join(trial.checked.lines())
@@ -52,7 +52,7 @@ def test_discover_and_profile_check_tell_the_same_findings(tmp_path: Path) -> No
 
 def test_pods_of_an_older_revision_are_refused_and_not_blamed_on_a_fault(world) -> None:  # noqa: F811
     cluster = world.installation.cluster
-    for body in (one for (kind, *_), one in cluster.objects.items() if kind == "statefulsets"):
+    for body in (stored for (kind, *_), stored in cluster.objects.items() if kind == "statefulsets"):
         body["status"]["updateRevision"] = "new"
     with raises_explained(
         Refusal, headline="nothing was broken.*older revision", change=r"\[outdated-pods\]"
@@ -66,18 +66,18 @@ def test_pods_of_an_older_revision_are_refused_and_not_blamed_on_a_fault(world) 
 def test_a_scenario_reads_what_discover_reads_of_a_failover_manager(api) -> None:
     cluster = api().cluster()
     seen = discover(cluster, NS, "test")
-    (found,) = (one for one in seen.found if one.section == "postgres")
+    (found,) = (component for component in seen.found if component.section == "postgres")
     around, store = read_stores(cluster, NS), fake(name=found.covers[0].name)
-    assert "slow-failover" in [one.rule.code for one in found.findings]
+    assert "slow-failover" in [finding.rule.code for finding in found.findings]
     assert declared_of(around, "postgres", store) == found.findings
 
 
-def test_a_namespace_is_discovered_once_and_the_profile_knows_a_failover_better(monkeypatch) -> None:
+def test_discovery_is_cached_and_the_profiles_failover_overrides_it(monkeypatch) -> None:
     around = read_stores(installed(manifests("redis-master-and-replicas")).cluster(), NS)
-    (name, *_) = sorted(one["metadata"]["name"] for one in around.all("statefulsets"))
+    (name, *_) = sorted(body["metadata"]["name"] for body in around.all("statefulsets"))
 
     def codes(failover: str) -> list[str]:
-        return [one.rule.code for one in declared_of(around, "redis", fake(name=name, failover=failover))]
+        return [finding.rule.code for finding in declared_of(around, "redis", fake(name=name, failover=failover))]
 
     assert "no-failover" in codes("")
     monkeypatch.setattr("holdfast.discovery.declared.workloads", None)

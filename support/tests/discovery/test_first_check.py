@@ -1,4 +1,4 @@
-"""What `profile check` tells the owner of a Galera from a published chart is what a run would do."""
+"""For a Galera from a published chart, `profile check` predicts what a run would do."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def told(trial: Trial, allow: dict[str, str] | None = None, **keys: Any) -> list
     return [line.strip() for line in with_faults(checked, platform, "no observer").lines()]
 
 
-def test_the_outage_that_a_run_skips_is_told_as_skipped(trial: Trial) -> None:
+def test_an_outage_that_a_run_would_skip_is_listed_as_skipped(trial: Trial) -> None:
     lines = told(trial)
     (place,) = [at for at, line in enumerate(lines) if line.endswith("(`recovered_by`): DB-104")]
     assert (lines[place].split(",")[0], lines[place + 1]) == ("1 would be skipped", f'"{OUTAGE}"')
@@ -59,18 +59,18 @@ def test_the_outage_that_a_run_skips_is_told_as_skipped(trial: Trial) -> None:
     assert ("4 scenarios would run:" in lines, "5 scenarios would run:" in recovered) == (True, True)
 
 
-def test_the_faults_that_a_setting_stops_are_marked_and_no_primary_is_spoken_of(trial: Trial) -> None:
+def test_blocked_faults_are_marked_and_no_primary_is_mentioned(trial: Trial) -> None:
     lines = told(trial)
     assert lines[lines.index(f"DB-111: {CRASH}") + 2] == f"not injected, because of [{NOT_FLUSHED}]"
-    assert "2 of them would end before their fault while the findings above hold." in lines
-    assert "Without those findings, a full run would stop, for a while:" in lines
+    assert "2 of them would not inject their fault until you fix the findings above." in lines
+    assert "Without those findings, a full run would temporarily stop:" in lines
     assert "primary" not in "\n".join(lines) + trial.told
     allowed = told(trial, {"data_loss": "test data"})
-    assert "A full run would stop, for a while:" in allowed
-    assert not any("not injected" in line or "before their fault" in line for line in allowed)
+    assert "A full run would temporarily stop:" in allowed
+    assert not any("not injected" in line or "not inject their fault" in line for line in allowed)
 
 
-def test_scenarios_for_other_shapes_take_one_line_and_a_skipped_one_is_named(trial: Trial) -> None:
+def test_scenarios_for_other_topologies_take_one_line_and_a_skipped_one_is_named(trial: Trial) -> None:
     lines = told(trial)
     skips = [line.rpartition(": ")[2] for line in lines if "would be skipped" in line]
     assert sorted(skips) == ["DB-104", "DB-108", "DB-109", "DB-111"]
@@ -90,8 +90,8 @@ def test_a_switchover_that_the_account_may_not_ask_for_is_skipped(
     assert ("1 would be skipped, because no right: DB-106" in checked.lines()) is (may is False)
 
 
-def test_no_value_is_promised_that_is_not_known(trial: Trial) -> None:
-    changes = {one.rule.code: one.changes[0].text for one in trial.seen.found[0].findings}
+def test_fixes_mention_only_known_chart_values(trial: Trial) -> None:
+    changes = {finding.rule.code: finding.changes[0].text for finding in trial.seen.found[0].findings}
     assert "helm show values" in changes["no-readiness-probe"]
     assert "helm show values" not in changes[NOT_FLUSHED]
 
@@ -106,19 +106,21 @@ def test_the_manifests_do_not_repeat_what_the_servers_say(trial: Trial, live: st
 
 
 def chosen(*names: str) -> set[str]:
-    config = selection.settings_of(selection.checked([f"--name={one}" for one in names]))
-    scenarios = (one for file, feature in features_of() if "database" in file.parts for one in feature.walk_scenarios())
-    return {bare_name_of(one) for one in scenarios if one.should_run_with_name_select(config)}
+    config = selection.settings_of(selection.checked([f"--name={name}" for name in names]))
+    scenarios = (
+        scenario for file, feature in features_of() if "database" in file.parts for scenario in feature.walk_scenarios()
+    )
+    return {bare_name_of(scenario) for scenario in scenarios if scenario.should_run_with_name_select(config)}
 
 
-def test_a_fault_is_chosen_as_the_list_words_it() -> None:
+def test_a_line_of_the_fault_list_selects_that_fault() -> None:
     assert chosen(f"DB-111: {CRASH}") == {f"{ONE_OF_SEVERAL} crashes"}
     assert chosen(f"{CRASH}|every database is killed") == {f"{ONE_OF_SEVERAL} crashes", OUTAGE}
     alone = "The database is back soon, with all its data, after it crashes"
     assert chosen("DB-110: the leading database crashes") == {alone}
 
 
-def test_a_name_that_fits_a_scenario_chooses_no_more_by_the_words_of_faults() -> None:
+def test_a_name_that_matches_a_scenario_does_not_also_match_fault_steps() -> None:
     leading = "Data can be saved again soon after the leading database crashes"
     assert chosen("the leading database crashes") == chosen("the leading database crashes", CRASH) == {leading}
 

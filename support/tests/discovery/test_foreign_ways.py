@@ -1,4 +1,4 @@
-"""`discover` names no way for writes that leads to replicas, to another store or to no store at all."""
+"""`discover` proposes no write endpoint that leads to replicas, to another store or to no store at all."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ MEMBERS = "    server a 192.0.2.1:5432 check\n    server b 192.0.2.2:5432 check"
 
 
 def named(documents: list[Any], folder: Path) -> dict[str, list[str]]:
-    return {name: [way.word for way in one.ways] for name, one in Trial(documents, folder).profile.stores.items()}
+    return {
+        name: [endpoint.word for endpoint in store.ways]
+        for name, store in Trial(documents, folder).profile.stores.items()
+    }
 
 
 def single(name: str, image: str = "redis", port: int = 6379) -> list[Any]:
@@ -109,12 +112,12 @@ def test_a_second_pooler(name: str, variables: dict[str, str], writes: bool, tmp
 
 def test_a_service_that_also_selects_another_store(tmp_path: Path) -> None:
     documents = [*single("carts"), *single("jobs"), service("redis", {"kind": "redis"}, 6379)]
-    for one in (documents[0], documents[2]):
-        one["spec"]["template"]["metadata"]["labels"]["kind"] = "redis"
+    for body in (documents[0], documents[2]):
+        body["spec"]["template"]["metadata"]["labels"]["kind"] = "redis"
     assert named(documents, tmp_path) == {"carts": ["carts"], "jobs": ["jobs"]}
 
 
 @pytest.mark.parametrize(("name", "pod"), [("reports", "rfr-rf-1"), ("rfr-rf-0-debug", "rfr-rf-0")])
-def test_a_members_own_service_is_no_way_where_the_master_moves(name: str, pod: str, tmp_path: Path) -> None:
-    documents = [one for one in manifests("redis-spotahome") if one["metadata"]["name"] != "rfrm-rf"]
+def test_a_per_member_service_is_not_an_endpoint_if_the_primary_can_move(name: str, pod: str, tmp_path: Path) -> None:
+    documents = [body for body in manifests("redis-spotahome") if body["metadata"]["name"] != "rfrm-rf"]
     assert list(named([*documents, service(name, {POD: pod}, 6379)], tmp_path).values()) == [["Sentinels"]]

@@ -22,12 +22,12 @@ NO_AOF = ["redis-server", "--appendonly", "no"]
 
 def blamed(api, section, finding):
     """The changes of a finding that a check has made."""
-    found = next(one for one in discover(api.cluster(), NS, "").found if one.section == section)
+    found = next(component for component in discover(api.cluster(), NS, "").found if component.section == section)
     return mended(found, [finding])[0].changes
 
 
 def copied(told):
-    return "\n".join(one.copy for one in told)
+    return "\n".join(change.copy for change in told)
 
 
 @pytest.mark.parametrize(

@@ -91,5 +91,5 @@ def test_a_malformed_host_list_is_rejected(host_list: str, message: str) -> None
 
 
 def test_redis_accepts_no_host_list() -> None:
-    with pytest.raises(ValidationError, match="is no way in"):
+    with pytest.raises(ValidationError, match="is not a valid endpoint"):
         RedisSection.model_validate({"statefulset": "node", "writes_to": HOSTS})

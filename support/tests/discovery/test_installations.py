@@ -1,4 +1,4 @@
-"""Each manifest in installations/ gets the answer that its header names."""
+"""Each manifest in installations/ is discovered as its header describes."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_the_check_accepts_what_discover_wrote(tried: Try, name: str) -> None:
         ("website-in-statefulset", [("https://login.example.org", "/", ["login"])]),
     ],
 )
-def test_which_pages_are_asked_and_who_serves_them(tried: Try, name: str, sites: list[object]) -> None:
+def test_discovered_pages_and_their_workloads(tried: Try, name: str, sites: list[object]) -> None:
     assert [(site.url, site.page, site.workloads) for site in tried(name).profile.web.values()] == sites
 
 
@@ -57,23 +57,23 @@ def test_an_argo_rollout(tried: Try) -> None:
     assert (shop.owner, shop.replicas) == ("Rollout/shop", 3)
 
 
-def test_what_no_route_leads_to_is_listed_and_not_called_safe(tried: Try) -> None:
+def test_an_unrouted_workload_is_listed_and_not_called_safe(tried: Try) -> None:
     found = tried("httproute")
     assert list(found.profile.workloads) == ["shop"]
-    assert "Not understood, so not in the profile and not judged: internal." in found.told
-    assert "No risk can be seen." not in found.told
+    assert "Not recognised, so not in the profile and not checked: internal." in found.told
+    assert "No risks were found." not in found.told
 
 
 def test_stores_brokers_and_grpc(tried: Try) -> None:
     found = tried("not-websites")
-    unknown = {one.name: one.what for one in found.seen.found if not one.section}
+    unknown = {component.name: component.what for component in found.seen.found if not component.section}
     assert list(unknown) == ["etcd", "broker"]
     assert "holdfast does not know (NATS)" in unknown["broker"]
-    assert {name: one.grpc for name, one in found.profile.entries.items()} == {"recommend": 8080}
+    assert {name: entry.grpc for name, entry in found.profile.entries.items()} == {"recommend": 8080}
     assert (found.seen.not_understood, found.checked.hit) == (["controller"], [])
 
 
-def test_one_service_before_several_deployments(tried: Try) -> None:
+def test_one_service_in_front_of_several_deployments(tried: Try) -> None:
     found = tried("one-service-several-deployments")
     (reviews,) = found.profile.workloads.values()
     assert (reviews.names, reviews.replicas) == (["reviews-v1", "reviews-v2", "reviews-v3"], 3)

@@ -27,7 +27,12 @@ def _client(name: str, uri: str) -> list[Json]:
 
 
 def _codes(found: Trial) -> list[str]:
-    return [risk.rule.code for one in found.seen.found if one.section == "mongodb" for risk in one.findings]
+    return [
+        risk.rule.code
+        for component in found.seen.found
+        if component.section == "mongodb"
+        for risk in component.findings
+    ]
 
 
 def _entries(found: Trial) -> Json:
@@ -49,15 +54,17 @@ def test_two_members_and_an_arbiter(tmp_path: Path) -> None:
     ("members", "arbiters", "codes"),
     [(1, 0, ["no-failover"]), (2, 0, ["mongodb-no-election"]), (3, 0, []), (4, 1, [])],
 )
-def test_which_shapes_can_do_without_a_member(tmp_path: Path, members: int, arbiters: int, codes: list[str]) -> None:
+def test_which_topologies_survive_the_loss_of_a_member(
+    tmp_path: Path, members: int, arbiters: int, codes: list[str]
+) -> None:
     assert _codes(Trial([*_bitnami("db", members), *_bitnami("db-arbiter", arbiters)], tmp_path)) == codes
 
 
 def test_each_set_gets_its_own_hidden_member_and_arbiter(tmp_path: Path) -> None:
     sizes = {"a-hidden": 1, "a": 3, "b": 2, "b-arbiter": 1}
     tls = {"MONGODB_EXTRA_FLAGS": "--tlsMode=requireTLS"}
-    entries = _entries(Trial([one for name, size in sizes.items() for one in _bitnami(name, size, **tls)], tmp_path))
-    assert {name: (one["statefulset"], one["replicas"], "arbiter" in one) for name, one in entries.items()} == {
+    entries = _entries(Trial([body for name, size in sizes.items() for body in _bitnami(name, size, **tls)], tmp_path))
+    assert {name: (entry["statefulset"], entry["replicas"], "arbiter" in entry) for name, entry in entries.items()} == {
         "a": (["a", "a-hidden"], 4, False),
         "b": ("b", 2, True),
     }
@@ -111,7 +118,7 @@ def test_perconas_operator_and_its_shards(tmp_path: Path) -> None:
     users = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "internal-db-users"}, "stringData": keys}
     router = workload("big-mongos", 2, container("mongos", "percona/percona-server-mongodb", [27017]))
     found = Trial([users, *members("db-rs0"), *members("big-rs0", "--shardsvr"), *router], tmp_path)
-    assert {name: one["account"] for name, one in _entries(found).items()} == {
+    assert {name: entry["account"] for name, entry in _entries(found).items()} == {
         "db-rs0": {
             "secret": "internal-db-users/MONGODB_DATABASE_ADMIN_PASSWORD",
             "user_from": "internal-db-users/MONGODB_DATABASE_ADMIN_USER",

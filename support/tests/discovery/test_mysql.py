@@ -23,7 +23,7 @@ def _entry(found: Trial) -> Json:
 
 def _fixes(found: Trial) -> Json:
     """The values that mend each finding, by its code."""
-    findings = (risk for one in found.seen.found if one.section == "mysql" for risk in one.findings)
+    findings = (risk for component in found.seen.found if component.section == "mysql" for risk in component.findings)
     return {risk.rule.code: yaml.safe_load(risk.changes[0].copy) for risk in findings}
 
 
@@ -60,7 +60,7 @@ def test_the_galera_of_cloudpirates(tmp_path: Path) -> None:
     ],
     ids=["ignores", "heeds", "comments"],
 )
-def test_what_its_configuration_says(tmp_path: Path, config: str, codes: list[str]) -> None:
+def test_findings_from_the_server_configuration(tmp_path: Path, config: str, codes: list[str]) -> None:
     assert list(_fixes(Trial(_galera(config), tmp_path))) == codes
 
 
@@ -107,7 +107,7 @@ def test_percona_xtradb_behind_haproxy(tmp_path: Path) -> None:
     found = Trial(documents, tmp_path)
     assert (_entry(found)["galera"], _entry(found)["writes_to"]) == (True, "db-haproxy")
     assert "recovered_by" not in _entry(found)
-    assert [one.name for one in found.seen.found] == ["db-pxc"]
+    assert [component.name for component in found.seen.found] == ["db-pxc"]
 
 
 def test_an_innodb_cluster_behind_its_router(tmp_path: Path) -> None:
@@ -123,14 +123,14 @@ def test_an_innodb_cluster_behind_its_router(tmp_path: Path) -> None:
     assert (entry["container"], entry["failover_by"], entry["writes_to"]) == ("mysql", "Group Replication", "db")
 
 
-def test_what_only_speaks_its_protocol_is_not_taken_for_it(tmp_path: Path) -> None:
+def test_a_mysql_compatible_server_is_not_taken_for_mysql(tmp_path: Path) -> None:
     others = [workload(name, 1, container(name, name, [3306])) for name in ("vtgate", "maxscale")]
     found = Trial([*_galera(""), *others[0], *others[1]], tmp_path)
     assert list(found.profile.stores) == ["db"]
 
 
 @pytest.mark.parametrize(("user", "secret"), [("shop", "login/password"), ("root", "holdfast-mysql/password")])
-def test_one_outside_the_cluster(tmp_path: Path, user: str, secret: str) -> None:
+def test_an_external_mysql(tmp_path: Path, user: str, secret: str) -> None:
     url = f"mysql://{user}:$(DB_PASSWORD)@orders.example.org:3306/orders"
     client = container("shop", "shop", DB_PASSWORD="secret:login/password", DATABASE_URL=url)
     found = Trial(workload("shop", 1, client, kind="Deployment"), tmp_path)

@@ -1,4 +1,4 @@
-"""Followed from top to bottom, the changes of a red result make it green in one round, and lose no data."""
+"""Applied from top to bottom, the fixes for a failed result make it pass in one round, and lose no data."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ VALKEY = {"labels": {"helm.sh/chart": "valkey-0.9.0"}, "annotations": {"meta.hel
 
 
 def steps(api, *codes):
-    found = (one for its in discover(api.cluster(), NS, "").found for one in its.findings)
-    return changes_of(one for one in found if one.rule.code in codes)
+    found = (finding for component in discover(api.cluster(), NS, "").found for finding in component.findings)
+    return changes_of(finding for finding in found if finding.rule.code in codes)
 
 
 def valkey(replicas=1, **spec):
@@ -50,7 +50,7 @@ def test_a_store_is_saved_then_changed_by_one_block_then_restored():
     assert restore.copy.endswith("< store.rdb")
 
 
-def test_the_file_comes_with_its_volume_and_no_needless_patch():
+def test_the_append_only_fix_adds_a_volume_and_no_needless_patch():
     _, values, _ = steps(valkey(strategy={"type": "Recreate"}), "redis-no-aof")
     assert {"valkeyConfig", "dataStorage"} <= {*yaml.safe_load(values.copy)}
 
@@ -59,10 +59,10 @@ def test_any_value_that_replaces_its_pod_is_warned_of():
     assert "THIS EMPTIES" in steps(valkey(), "no-readiness-probe")[0].text
 
 
-def test_nothing_is_left_to_copy_where_the_data_cannot_be_brought_back():
+def test_no_command_is_offered_if_the_data_cannot_be_restored():
     told = steps(valkey(2), "redis-no-aof")
     assert "THIS EMPTIES" in told[0].text
-    assert not any(one.copy for one in told)
+    assert not any(change.copy for change in told)
 
 
 def test_a_postgresql_is_dumped_first():
@@ -71,8 +71,8 @@ def test_a_postgresql_is_dumped_first():
     (found,) = discover(api.cluster(), NS, "").found
     save, _, restore = changes_of(mended(found, [postgres.NO_VOLUME.found("seen")]))
     assert ("THIS EMPTIES db" in save.text, "pg_dumpall" in save.copy, "psql" in restore.copy) == (True, True, True)
-    for one in (save, restore, *steps(valkey(), "redis-no-aof")):
-        assert redact(one.copy) == one.copy
+    for change in (save, restore, *steps(valkey(), "redis-no-aof")):
+        assert redact(change.copy) == change.copy
 
 
 @pytest.mark.servers
@@ -117,9 +117,9 @@ def test_the_printed_commands_carry_the_data_to_a_new_server(tmp_path, appends):
         start("new", appends)
         assert cli("GET order") == "7"
     finally:
-        for one in started:
-            one.kill()
-            one.wait()
+        for process in started:
+            process.kill()
+            process.wait()
 
 
 def scaffold(**container):
@@ -135,7 +135,7 @@ def test_a_second_replica_comes_with_its_budget_and_its_line_of_the_profile():
     assert profile.copy == "replicas: 2"
 
 
-def test_the_pause_is_an_edit_of_the_template_that_helm_creates():
+def test_the_pre_stop_fix_edits_the_helm_create_template():
     (edit,) = steps(scaffold(lifecycle={}), "no-prestop-pause")
     lines = "      containers:\n        - name: {{ .Chart.Name }}"
     template = f"    spec:\n{lines}\n          image: site\n".replace(lines, edit.copy)
@@ -145,6 +145,6 @@ def test_the_pause_is_an_edit_of_the_template_that_helm_creates():
     }
 
 
-def test_pieces_with_a_common_key_keep_each_other():
+def test_values_with_a_common_key_are_merged():
     pieces = ["a:\n  text: |\n    one\n  list: [{name: x, b: 1}]", "a:\n  list: [{name: x, c: 2}]\n  text: |\n    two"]
     assert yaml.safe_load(as_one(pieces)) == {"a": {"text": "one\ntwo\n", "list": [{"name": "x", "b": 1, "c": 2}]}}

@@ -19,8 +19,11 @@ DB, CACHE = "orders.db.example.org", "sessions.cache.example.org"
 def documents(*settings: str | Json, more: list[Json] | None = None, file: str = "") -> list[Json]:
     found = [*manifests("ingress-path-prefix"), *(more or [])]
     pod = named(found, "Deployment", "shop")["spec"]["template"]["spec"]
-    pairs = (one.partition("=") for one in settings if isinstance(one, str))
-    env = [*(one for one in settings if not isinstance(one, str)), *({"name": k, "value": v} for k, _, v in pairs)]
+    pairs = (setting.partition("=") for setting in settings if isinstance(setting, str))
+    env = [
+        *(setting for setting in settings if not isinstance(setting, str)),
+        *({"name": k, "value": v} for k, _, v in pairs),
+    ]
     pod["containers"][0] |= {"env": env, "volumeMounts": [{"name": "settings", "mountPath": "/etc/shop"}]}
     pod["volumes"] = [{"name": "settings", "configMap": {"name": "settings"}}]
     return [*found, made("ConfigMap", "settings", data={"settings.yaml": file})]
@@ -31,7 +34,7 @@ def made(kind: str, name: str, **body: Any) -> Json:
 
 
 def alias(name: str, target: str, *ports: int) -> Json:
-    spec = {"type": "ExternalName", "externalName": target, "ports": [{"port": one} for one in ports]}
+    spec = {"type": "ExternalName", "externalName": target, "ports": [{"port": port} for port in ports]}
     return made("Service", name, spec=spec)
 
 
@@ -46,10 +49,10 @@ def proposed(found: list[Json]) -> list[str]:
     profile = yaml.safe_load(seen(found).profile())
     (site,) = profile["web"].values()
     return [
-        f"{key} {one['external']['host']}:{one['external']['port']}{' unused' * (name not in site.get('uses', ()))}"
+        f"{key} {entry['external']['host']}:{entry['external']['port']}{' unused' * (name not in site.get('uses', ()))}"
         for key in ("postgres", "redis", "mysql")
-        for name, one in profile.get(key, {}).items()
-        if "external" in one
+        for name, entry in profile.get(key, {}).items()
+        if "external" in entry
     ]
 
 
@@ -110,7 +113,7 @@ def test_an_address_in_a_mounted_file(file: str) -> None:
         ["REDIS_HOST=clustercfg.a.example.org"],
     ],
 )
-def test_what_is_no_such_store(settings: list[str]) -> None:
+def test_other_addresses_are_not_taken_for_external_stores(settings: list[str]) -> None:
     assert proposed(documents(*settings)) == []
 
 
@@ -168,7 +171,7 @@ def test_no_password_is_copied(setting: str) -> None:
     told = "\n".join([*found.lines(), found.profile()])
     assert "external" in told
     assert "hunter2" not in told
-    assert "the Secret with its password: no setting tells it" in told
+    assert "the Secret with its password, because no setting refers to one" in told
 
 
 def test_the_profile_has_the_accounts_and_can_be_read(tmp_path: Path) -> None:
@@ -185,8 +188,8 @@ def test_a_guess_is_marked() -> None:
     assert "put in what no setting tells: secret, database" in seen(documents(f"PGHOST={DB}", "PGUSER=app")).profile()
 
 
-def test_an_address_in_a_secret_is_not_read_but_told() -> None:
+def test_an_address_in_a_secret_is_reported_but_not_read() -> None:
     kept = made("Secret", "shop", stringData={"url": f"postgres://app:hunter2@{DB}/app"})
     found = seen(documents({"name": "DATABASE_URL", **secret("shop", "url")}, more=[kept]))
     assert DB not in found.profile()
-    assert any("where DATABASE_URL leads, since Secrets are not read" in line for line in found.lines())
+    assert any("the address in DATABASE_URL, which is in a Secret" in line for line in found.lines())

@@ -1,4 +1,4 @@
-"""Each risk is told of exactly the arrangement that has it, with promises that the catalogue knows."""
+"""Each risk is reported for exactly the installations that have it, with promises from the catalogue."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SAFE = [made.under_patroni(), made.under_cnpg(), made.watched_redis(more=QUICK),
 
 
 def risks(api: FakeApi) -> list[str]:
-    return [risk.line for one in discover(api.cluster(), NS, "").found for risk in one.findings]
+    return [risk.line for component in discover(api.cluster(), NS, "").found for risk in component.findings]
 
 
 def spoilt(api: FakeApi, *changes: Callable[[FakeApi], object]) -> FakeApi:
@@ -35,7 +35,7 @@ def server(api: FakeApi, kind: str, name: str) -> Json:
 
 
 @pytest.mark.parametrize("api", SAFE, ids=["patroni", "cnpg", "redis", "web"])
-def test_a_safe_arrangement_has_none(api: FakeApi) -> None:
+def test_a_safe_installation_has_no_risks(api: FakeApi) -> None:
     assert risks(api) == []
 
 
@@ -157,13 +157,13 @@ RISKY = {
 
 
 @pytest.mark.parametrize(("api", "ids"), RISKY.values(), ids=RISKY)
-def test_a_risk_is_told_with_the_promises_that_it_endangers(api: FakeApi, ids: str) -> None:
+def test_a_risk_is_reported_with_the_promises_that_it_endangers(api: FakeApi, ids: str) -> None:
     found = risks(api)
     assert [risk for risk in found if f"({ids}) [" in risk and "[other]" not in risk] == found
     assert len(found) == 1
 
 
-def test_several_members_with_nobody_above_them() -> None:
+def test_several_members_without_a_failover_manager() -> None:
     api = made.under_patroni()
     api.drop("configmaps", "orders-db-config", NS)
     database = discover(api.cluster(), NS, "").found[0]
@@ -179,6 +179,6 @@ def test_several_members_with_nobody_above_them() -> None:
 
 
 def test_every_promise_that_is_named_is_in_the_catalogue() -> None:
-    named = {one for _, ids in RISKY.values() for one in ids.split(", ")}
-    known = {one for one in named if any(re.match(one[:3], promise) for promise in promises())}
+    named = {promise_id for _, ids in RISKY.values() for promise_id in ids.split(", ")}
+    known = {promise_id for promise_id in named if any(re.match(promise_id[:3], promise) for promise in promises())}
     assert known <= promises().keys()

@@ -17,7 +17,7 @@ REDIS: Json = {"name": "redis", "image": "redis:7", "ports": [{"containerPort": 
 POSTGRES: Json = {"name": "postgres", "image": "postgres:17", "ports": [{"containerPort": 5432}]}
 
 
-def one(kind: str, name: str, **body: Any) -> Json:
+def make_object(kind: str, name: str, **body: Any) -> Json:
     api = _APIS.get(kind, "networking.k8s.io/v1" if kind == "Ingress" else "apps/v1")
     return {"apiVersion": api, "kind": kind, "metadata": {"name": name}, **body}
 
@@ -30,15 +30,15 @@ def served(
     template = {"metadata": {"labels": labels}, "spec": {"containers": list(containers), **pod}}
     spec = {"selector": {"matchLabels": labels}, "template": template}
     return [
-        one(kind, name, spec=spec | ({} if kind == "DaemonSet" else {"replicas": size})),
-        one("Service", name, spec={"selector": labels, "ports": [{"port": port}]}),
+        make_object(kind, name, spec=spec | ({} if kind == "DaemonSet" else {"replicas": size})),
+        make_object("Service", name, spec={"selector": labels, "ports": [{"port": port}]}),
     ]
 
 
 def ingress(paths: dict[str, str]) -> Json:
     """Path -> Service."""
     rules = [{"path": path, "backend": {"service": {"name": name}}} for path, name in paths.items()]
-    return one("Ingress", "public", spec={"rules": [{"host": "www.example.org", "http": {"paths": rules}}]})
+    return make_object("Ingress", "public", spec={"rules": [{"host": "www.example.org", "http": {"paths": rules}}]})
 
 
 def variables(**values: str) -> list[Json]:
@@ -48,7 +48,7 @@ def variables(**values: str) -> list[Json]:
 def configured(container: Json, files: Json) -> list[Json]:
     mounted = container | {"volumeMounts": [{"name": "conf", "mountPath": "/conf"}]}
     volumes = [{"name": "conf", "configMap": {"name": "conf"}}]
-    return [*served("StatefulSet", "store", mounted, volumes=volumes), one("ConfigMap", "conf", data=files)]
+    return [*served("StatefulSet", "store", mounted, volumes=volumes), make_object("ConfigMap", "conf", data=files)]
 
 
 def server_of(documents: list[Json], kind: str, name: str, number: int = 0) -> Json:
@@ -68,7 +68,7 @@ def test_a_password_is_found_wherever_the_pod_gets_it(tmp_path: Path, server: Js
         "plain": ({"env": variables(**{variable: "open-sesame"})}, f"env:{variable}"),
         "passed on": ({"env": passed_on}, "login/word"),
     }[way]
-    login = one("Secret", "login", stringData={"other": "x", place.partition("/")[2] or "word": "open-sesame"})
+    login = make_object("Secret", "login", stringData={"other": "x", place.partition("/")[2] or "word": "open-sesame"})
     volumes = [{"name": "login", "secret": {"secretName": "login"}}]
     found = Trial([login, *served("StatefulSet", "store", server | settings, volumes=volumes)], tmp_path)
     profile = found.profile
@@ -88,7 +88,7 @@ def test_a_password_is_found_wherever_the_pod_gets_it(tmp_path: Path, server: Js
         ({"env": variables(REDIS_TLS_ENABLED="yes")}, {}, True),
     ],
 )
-def test_tls_is_what_the_server_is_set_to(tmp_path: Path, container: Json, files: Json, tls: bool) -> None:
+def test_tls_follows_the_servers_settings(tmp_path: Path, container: Json, files: Json, tls: bool) -> None:
     assert bool(Trial(configured(REDIS | container, files), tmp_path).profile.redis["store"].tls) is tls
 
 
@@ -113,7 +113,7 @@ def test_sentinels_that_have_the_password_only_to_sign_in_at_the_servers(tmp_pat
     assert sentinel.password == ""
 
 
-def test_a_witness_is_no_database(tmp_path: Path) -> None:
+def test_a_witness_is_not_a_database(tmp_path: Path) -> None:
     witness = served("StatefulSet", "witness", POSTGRES | {"env": variables(REPMGR_NODE_TYPE="witness")})
     found = Trial([*manifests("postgres-repmgr-pgpool"), *witness], tmp_path)
     assert list(found.profile.postgres) == ["store-postgresql"]
@@ -145,7 +145,7 @@ def test_a_load_balancer(tmp_path: Path) -> None:
         ("http://[2001:db8::7]:8080", ["site"])
     ]
     assert (found.seen.not_understood, found.checked.exit_code) == (["inner"], 0)
-    (unseen,) = [text for one in found.seen.found for text in one.unseen]
+    (unseen,) = [text for component in found.seen.found for text in component.unseen]
     assert "skip the load balancer 2001:db8::7 of the Service site; `from_outside`" in unseen
 
 
@@ -172,13 +172,13 @@ def test_a_metrics_port_with_the_number_of_a_broker(tmp_path: Path) -> None:
     assert list(Trial(served("Deployment", "site", site), tmp_path).profile.workloads) == ["site"]
 
 
-def test_of_several_paths_the_one_with_a_known_page_is_asked(tmp_path: Path) -> None:
+def test_the_path_with_a_known_page_is_preferred(tmp_path: Path) -> None:
     api = WEB | {"readinessProbe": {"httpGet": {"path": "/api/ping", "port": 8080}}}
     found = Trial([*served("Deployment", "api", api), ingress({"/v2": "api", "/api/": "api"})], tmp_path)
     assert [site.page for site in found.profile.web.values()] == ["/api/ping"]
 
 
-def test_a_route_that_leads_to_nothing_known_is_told(tmp_path: Path) -> None:
+def test_a_route_to_an_unknown_workload_is_reported(tmp_path: Path) -> None:
     found = Trial([*served("Deployment", "site", WEB), ingress({"/": "site", "/old": "elsewhere"})], tmp_path)
     assert "what serves the Ingress public behind the Service elsewhere" in found.told
 
@@ -188,7 +188,7 @@ def test_the_number_of_calls_does_not_grow_with_the_workloads(tmp_path: Path, pu
     def calls(number: int) -> tuple[int, int]:
         documents = [ingress({"/": "site-0"})] if public else []
         for name in (f"site-{index}" for index in range(number)):
-            budget = one("PodDisruptionBudget", name, spec={"selector": {"matchLabels": {"app": name}}})
+            budget = make_object("PodDisruptionBudget", name, spec={"selector": {"matchLabels": {"app": name}}})
             documents += [*served("Deployment", name, WEB, size=2), budget]
         found = Trial(documents, tmp_path)
         of_discover = len(found.api.calls)
@@ -198,7 +198,7 @@ def test_the_number_of_calls_does_not_grow_with_the_workloads(tmp_path: Path, pu
     assert calls(40) == calls(10)
 
 
-def test_a_pod_that_only_has_the_client_programs_is_no_database(tmp_path: Path) -> None:
+def test_a_pod_with_only_client_programs_is_not_a_database(tmp_path: Path) -> None:
     toolbox = served("Deployment", "toolbox", POSTGRES | {"command": ["sleep", "infinity"]})[:1]
     del server_of(toolbox, "Deployment", "toolbox")["ports"]
     found = Trial([*toolbox, *served("Deployment", "site", WEB)], tmp_path)
@@ -217,6 +217,8 @@ def test_an_http_route_takes_scheme_port_and_address_from_its_gateway(tmp_path: 
     route = named(documents, "HTTPRoute", "shop")
     route["spec"]["rules"].append({"backendRefs": [{"name": "internal", "namespace": "another", "port": 80}]})
     listeners = [{"name": "plain", "protocol": "HTTP", "port": 80}, {"name": "tls", "protocol": "HTTPS", "port": 8443}]
-    gateway = one("Gateway", "gateway", spec={"listeners": listeners}, status={"addresses": [{"value": "192.0.2.7"}]})
+    gateway = make_object(
+        "Gateway", "gateway", spec={"listeners": listeners}, status={"addresses": [{"value": "192.0.2.7"}]}
+    )
     (site,) = Trial([*documents, gateway | {"apiVersion": route["apiVersion"]}], tmp_path).profile.web.values()
     assert (site.url, site.address, site.workloads) == ("https://shop.example.org:8443", "192.0.2.7:8443", ["shop"])

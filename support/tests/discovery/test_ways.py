@@ -1,4 +1,4 @@
-"""`discover` names every way by which applications can write, and `profile check` those that a profile misses."""
+"""`discover` finds every endpoint for writes, and `profile check` reports those that a profile omits."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ backend back
 
 
 def service(name: str, selector: dict[str, str], *ports: Any, **spec: Any) -> dict[str, Any]:
-    offered = [one if isinstance(one, dict) else {"name": f"p{one}", "port": one} for one in ports]
+    offered = [port if isinstance(port, dict) else {"name": f"p{port}", "port": port} for port in ports]
     body = {"selector": selector, "ports": offered, **spec}
     return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": body}
 
@@ -84,7 +84,7 @@ def ways(documents: list[Any], folder: Path) -> list[str]:
         ("postgres-repmgr-pgpool", ["store-pgpool"]),
     ],
 )
-def test_no_way_leads_to_replicas(name: str, expected: list[str], tmp_path: Path) -> None:
+def test_no_endpoint_leads_to_replicas(name: str, expected: list[str], tmp_path: Path) -> None:
     assert ways(manifests(name), tmp_path) == expected
 
 
@@ -103,7 +103,7 @@ def test_a_service_that_follows_a_label_of_any_name(image: str, port: int, tmp_p
 
 
 @pytest.mark.parametrize(("address", "first"), [("rfs-rf:26379", "Sentinels"), ("rfrm-rf:6379", "rfrm-rf")])
-def test_a_way_that_a_workload_mentions_comes_first(address: str, first: str, tmp_path: Path) -> None:
+def test_an_endpoint_that_a_workload_mentions_comes_first(address: str, first: str, tmp_path: Path) -> None:
     assert ways([*manifests("redis-spotahome"), application(address)], tmp_path)[0] == first
 
 
@@ -139,12 +139,17 @@ def profile_with(found: Trial, writes_to: Any, file: Path) -> Any:
     return load_profile(str(file))
 
 
-def test_a_profile_that_misses_a_way_keeps_its_meaning_and_is_told(tmp_path: Path) -> None:
+def test_an_endpoint_missing_from_the_profile_is_reported_but_not_added(tmp_path: Path) -> None:
     found, file = Trial(manifests("redis-spotahome"), tmp_path), tmp_path / "old.yaml"
     profile = profile_with(found, "", file)
-    assert [way.title for one in profile.redis.values() for way in one.ways] == ["asking the Sentinels"]
+    assert [endpoint.title for store in profile.redis.values() for endpoint in store.ways] == ["asking the Sentinels"]
     checked = check(found.api.cluster(), ExistingProvider([], ""), str(file), profile)
-    (told,) = (one for its in checked.findings.values() for one in its if one.rule.code == "way-not-measured")
+    (told,) = (
+        finding
+        for findings in checked.findings.values()
+        for finding in findings
+        if finding.rule.code == "way-not-measured"
+    )
     assert ("through the Service rfrm-rf" in told, checked.exit_code) == (True, ExitCode.OK)
 
 
@@ -152,14 +157,14 @@ def test_a_profile_that_misses_a_way_keeps_its_meaning_and_is_told(tmp_path: Pat
     ("writes_to", "told"),
     [
         (["front", "Sentinels"], "say where they are"),
-        (["front:70000"], "no way in"),
-        ("redis://front", "no way in"),
+        (["front:70000"], "not a valid endpoint"),
+        ("redis://front", "not a valid endpoint"),
         (list("abcdef"), "at most 5"),
-        (["front", "back", "front"], "name each way once: front"),
+        (["front", "back", "front"], "name each endpoint once: front"),
         ([7000, True, {"a": "b"}, None, "", "front"], 'remove 7000, true, {"a": "b"}, null, "";'),
     ],
 )
-def test_a_wrong_way_is_refused(writes_to: Any, told: str, tmp_path: Path) -> None:
+def test_an_invalid_endpoint_is_rejected(writes_to: Any, told: str, tmp_path: Path) -> None:
     with pytest.raises(Refusal, match=told):
         profile_with(Trial(replicated(), tmp_path), writes_to, tmp_path / "wrong.yaml")
 
@@ -172,23 +177,23 @@ def test_a_wrong_way_is_refused(writes_to: Any, told: str, tmp_path: Path) -> No
         (["front:7000", "frnt"], "there is no Service frnt; did you mean front?"),
         ("front", "has no port 6379; write front:7000."),
         ("front:7001", '"front:7001", but that Service has no port 7001'),
-        ("sentinels", "To ask the Sentinels, write `Sentinels`."),
+        ("sentinels", "To find the primary through the Sentinels, write `Sentinels`."),
         ("vk-0.nope", "there is no Service nope"),
         ("vk-7.vk-all", "there is no pod vk-7"),
     ],
 )
-def test_ways_are_compared_with_the_services(writes_to: Any, told: str, tmp_path: Path) -> None:
+def test_endpoints_are_compared_with_the_services(writes_to: Any, told: str, tmp_path: Path) -> None:
     more = service("front", {POD: "vk-0"}, 7000), service("elsewhere", {}, type="ExternalName", externalName="a.test")
     found, file = Trial(replicated(*more), tmp_path), tmp_path / "ways.yaml"
     checked = check(found.api.cluster(), ExistingProvider([], ""), str(file), profile_with(found, writes_to, file))
-    assert [told in one for one in checked.differences] == [True] * bool(told)
+    assert [told in difference for difference in checked.differences] == [True] * bool(told)
     assert (checked.present, checked.exit_code) == (([], ExitCode.USAGE) if told else (["vk"], ExitCode.OK))
 
 
-def test_a_postgresql_with_a_way_that_does_not_exist_is_not_tried(tmp_path: Path) -> None:
+def test_a_postgresql_with_a_missing_endpoint_gets_no_connection_test(tmp_path: Path) -> None:
     found, file = Trial(manifests("postgres-statefulset-per-member"), tmp_path), tmp_path / "ways.yaml"
     cluster, platform = found.api.cluster(), ExistingProvider([], "")
     checked = check(cluster, platform, str(file), profile_with(found, "nope", file))
     checked = tried(checked, cluster, platform, MagicMock(Observer))
-    assert ["there is no Service nope" in one for one in checked.differences] == [True]
-    assert checked.tried[-1].endswith("not tried until its `writes_to` is corrected")
+    assert ["there is no Service nope" in difference for difference in checked.differences] == [True]
+    assert checked.tried[-1].endswith("not tested until you correct its `writes_to`")

@@ -21,8 +21,8 @@ def running(name, command, image="site"):
         ("tasks", "celery -A worker.app worker", "a worker of Celery"),
         ("tasks", "bundle exec sidekiq", "a worker of Sidekiq"),
         ("tasks", "php artisan queue:work", "a worker of Laravel"),
-        ("site-worker", "/start.sh", "a worker by its name"),
-        ("tasks", "n8n worker", "a worker by its name"),
+        ("site-worker", "/start.sh", "a worker, judging by its name"),
+        ("tasks", "n8n worker", "a worker, judging by its name"),
     ],
 )
 def test_a_worker_is_proposed_for_its_website(tmp_path, name, command, what):
@@ -45,7 +45,7 @@ def test_a_worker_is_proposed_for_its_website(tmp_path, name, command, what):
         ("coworker", ""),
     ],
 )
-def test_what_does_no_jobs_is_no_worker(tmp_path, name, command):
+def test_a_workload_that_runs_no_jobs_is_not_a_worker(tmp_path, name, command):
     found = Trial([*served("Deployment", "web", WEB), running(name, command)], tmp_path)
     assert (found.profile.site.background, found.seen.not_understood) == (None, [name])
 
@@ -56,7 +56,7 @@ def test_a_command_may_have_several_lines(tmp_path):
     assert "a worker of Celery" in found.told
 
 
-def test_of_several_websites_it_belongs_to_the_one_with_its_image(tmp_path):
+def test_a_worker_belongs_to_the_website_with_the_same_image(tmp_path):
     sites = [*served("Deployment", "web", WEB), *served("Deployment", "blog", WEB | {"image": "blog"})]
     found = Trial([*sites, running("tasks", "rq worker", "blog")], tmp_path)
     assert [name for name, site in found.profile.web.items() if site.background] == ["blog site"]

@@ -16,20 +16,23 @@ from support.tests.discovery.controllers import installed
 
 
 class Trial:
+    """Installs manifests on a fake API server, runs discovery, and loads the generated profile."""
+
     def __init__(self, documents: Iterable[Json], folder: Path) -> None:
         self.api = installed(documents)
         self.seen = discover(self.api.cluster(), NS, "test")
         self.told = "\n".join(self.seen.lines())
-        self.risks = [risk for one in self.seen.found for risk in one.risks]
+        self.risks = [risk for component in self.seen.found for risk in component.risks]
         self._file = folder / "found.yaml"
         self._file.write_text(self.seen.profile(), encoding="utf-8")
         self.profile = load_profile(str(self._file))
 
     @cached_property
     def checked(self) -> Checked:
+        """The result of `profile check` for the generated profile."""
         return check(self.api.cluster(), ExistingProvider([], ""), str(self._file), self.profile)
 
     @property
     def would_run(self) -> list[str]:
-        """The promises of each scenario."""
+        """The promise ids of the scenarios that would run."""
         return [promise for _, tags in self.checked.chosen for promise in promise_ids(tags)]

@@ -20,13 +20,16 @@ TOKEN = "k8Zq3vN1xR7tB2mW9cL4sD6f"
 def entry(
     line: str, status: int = 200, answer: Any = None, *, json_body: Any = None, form: Any = None, **more: Any
 ) -> Any:
-    """`sent` and `got` are headers; `kind` is Chromium's type of the resource."""
+    """Build a HAR entry for a request `line` such as "GET /a", with the response body `answer`.
+
+    `sent` and `got` are the request and response headers. `kind` is Chromium's resource type.
+    """
     method, target = line.split()
     is_json = isinstance(answer, dict | list)
     request = {
         "method": method,
         "url": target if "://" in target else HOME + target,
-        "headers": _named(more.get("sent")),
+        "headers": _har_headers(more.get("sent")),
     }
     if form is not None:
         request["postData"] = {"mimeType": "application/x-www-form-urlencoded", "text": urlencode(form, doseq=True)}
@@ -37,27 +40,29 @@ def entry(
         "text": json.dumps(answer) if is_json else answer,
     }
     kind = more.get("kind", "fetch" if is_json or json_body is not None or method == "DELETE" else "document")
-    response = {"status": status, "headers": _named(more.get("got")), "content": content}
+    response = {"status": status, "headers": _har_headers(more.get("got")), "content": content}
     return {"_resourceType": kind, "request": request, "response": response}
 
 
-def _named(headers: dict[str, str] | None) -> list[dict[str, str]]:
+def _har_headers(headers: dict[str, str] | None) -> list[dict[str, str]]:
     return [{"name": name, "value": value} for name, value in (headers or {}).items()]
 
 
 def sanitized(entries: list[Any]) -> list[Any]:
-    """As Chromium exports by default, and without the pages that were left."""
+    """Return the entries as Chromium exports them by default: without credential headers or the bodies of pages."""
     entries = json.loads(json.dumps(entries))
-    for one in entries:
-        for part in (one["request"], one["response"]):
+    for har_entry in entries:
+        for part in (har_entry["request"], har_entry["response"]):
             hidden = ("cookie", "set-cookie", "authorization")
             part["headers"] = [header for header in part["headers"] if header["name"].lower() not in hidden]
-        if one["_resourceType"] == "document":
-            del one["response"]["content"]["text"]
+        if har_entry["_resourceType"] == "document":
+            del har_entry["response"]["content"]["text"]
     return entries
 
 
 class Draft:
+    """The profile that `read` drafts from a recording, parsed, together with the printed output."""
+
     def __init__(self, read: Callable[[str], Drafted], file: Path, content: str) -> None:
         file.write_text(content, encoding="utf-8", newline="")
         drafted = read(str(file))
@@ -67,8 +72,10 @@ class Draft:
 
 
 def of_har(folder: Path, entries: list[Any]) -> Draft:
+    """Write these entries to a HAR file in the folder, and draft a profile from it."""
     return Draft(from_har, folder / "till.har", json.dumps({"log": {"entries": entries}}))
 
 
 def of_curl(folder: Path, commands: str) -> Draft:
+    """Write these curl commands to a file in the folder, and draft a profile from it."""
     return Draft(from_curl, folder / "till.sh", commands)

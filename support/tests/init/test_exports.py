@@ -18,9 +18,9 @@ FILE = {"name": "{id}.png", "text": "{id}"}
 
 
 def posted(media: str, **data: Any) -> Any:
-    one = entry("POST /a", answer={}, sent={"Content-Type": media, "Content-Length": "90"})
-    one["request"]["postData"] = {"mimeType": media, **data}
-    return one
+    har_entry = entry("POST /a", answer={}, sent={"Content-Type": media, "Content-Length": "90"})
+    har_entry["request"]["postData"] = {"mimeType": media, **data}
+    return har_entry
 
 
 def params(**fields: str) -> list[dict[str, str]]:
@@ -28,7 +28,9 @@ def params(**fields: str) -> list[dict[str, str]]:
 
 
 def parts(*heads: str) -> str:
-    return "".join(f"----cut\r\nContent-Disposition: form-data; {one}\r\n\r\n1\r\n" for one in heads) + "----cut--\r\n"
+    return (
+        "".join(f"----cut\r\nContent-Disposition: form-data; {head}\r\n\r\n1\r\n" for head in heads) + "----cut--\r\n"
+    )
 
 
 def asks(sent: Any, answer: Any = None) -> Any:
@@ -79,7 +81,7 @@ def sign_in_with_safari(method: str = "GET") -> list[Any]:
     led["request"]["postData"]["mimeType"] = ""
     times = ("2030-01-01T00:00:00Z", "1970-01-01T00:00:09Z", "2030-01-01T00:00:09Z")
     entries = (entry("GET /login", answer=page), hop, led)
-    return [one | {"startedDateTime": time} for one, time in zip(entries, times, strict=True)]
+    return [har_entry | {"startedDateTime": time} for har_entry, time in zip(entries, times, strict=True)]
 
 
 def test_safari_has_the_body_of_a_form_on_the_page_to_which_it_led(tmp_path: Path) -> None:
@@ -96,7 +98,7 @@ def test_without_the_redirect_that_form_is_not_sent_to_the_wrong_page(method: st
 
 
 @pytest.mark.parametrize("word", ["REDACTED", "[value redacted]", "<redacted>"])
-def test_the_word_of_a_sanitizer_is_not_one_credential(word: str, tmp_path: Path) -> None:
+def test_a_sanitizers_placeholder_is_not_treated_as_one_shared_credential(word: str, tmp_path: Path) -> None:
     signed = {"Authorization": word, "Cookie": word}
     login = entry("POST /api/login", answer={"token": word}, json_body={"email": word, "password": word})
     notes = entry("GET /api/notes", answer=[], sent=signed)

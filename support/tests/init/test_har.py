@@ -157,7 +157,7 @@ def test_a_short_id_is_kept_only_for_its_own_kind_and_a_cart_needs_a_session(tmp
     assert draft.journey == {"again": ["signs in", "gets the products", "creates a cart", "creates an order"]}
 
 
-def test_of_a_form_in_each_row_the_one_beside_the_id_is_sent(tmp_path: Path) -> None:
+def test_the_form_in_the_row_with_the_id_is_submitted(tmp_path: Path) -> None:
     rows = "".join(
         f"<li><b>{name}</b>{form('', f'/notes/{key}/delete')}</li>" for key, name in ((3, "Old"), (4, "Milk"))
     )
@@ -182,7 +182,7 @@ def test_of_a_form_in_each_row_the_one_beside_the_id_is_sent(tmp_path: Path) -> 
     ],
     ids=["another", "a part", "several"],
 )
-def test_the_removal_of_anything_else_undoes_nothing(removal: Any, tmp_path: Path) -> None:
+def test_deleting_another_record_is_not_drafted_as_clean_up(removal: Any, tmp_path: Path) -> None:
     action = of_har(tmp_path, [*API[:8], removal]).actions["creates an order"]
     assert "confirmed_by" in action
     assert "undone_by" not in action
@@ -207,12 +207,12 @@ def test_graphql_is_named_and_read_back_by_its_operations(tmp_path: Path) -> Non
 
 
 def test_the_api_of_a_page_may_have_a_host_of_its_own(tmp_path: Path) -> None:
-    elsewhere = [entry(f"POST https://stats.example.net/{one}", json_body={}) for one in "abc"]
+    elsewhere = [entry(f"POST https://stats.example.net/{path}", json_body={}) for path in "abc"]
     draft = of_har(tmp_path, [API[0], *elsewhere, entry("POST https://api.example.org/orders", json_body={})])
     assert (draft.site["url"], list(draft.actions)) == ("https://api.example.org", ["creates an order"])
 
 
-def test_the_draft_is_the_profile_or_lies_beside_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_draft_becomes_the_profile_or_a_separate_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     Path("a.har").write_text(json.dumps({"log": {"entries": API}}), encoding="utf-8-sig")
     assert cli.main(["init", "--har", "a.har"]) == cli.main(["init", "--har", "a.har"]) == ExitCode.OK
@@ -240,7 +240,7 @@ def test_the_draft_is_the_profile_or_lies_beside_it(tmp_path: Path, monkeypatch:
         ("--curl", "curl -s", "the command in line 1: it has no URL"),
         ("--curl", "curl -d @../x http://a.example.org", "a file from outside the folder"),
     ],
-    ids=lambda one: one[:20],
+    ids=lambda value: value[:20],
 )
 def test_a_wrong_file_gets_one_line_and_nothing_is_written(
     option: str,
@@ -256,4 +256,4 @@ def test_a_wrong_file_gets_one_line_and_nothing_is_written(
     assert cli.main(["init", option, "given"]) == ExitCode.USAGE
     (line,) = capsys.readouterr().err.splitlines()
     assert told in line
-    assert [one.name for one in Path().iterdir()] == ["given"]
+    assert [file.name for file in Path().iterdir()] == ["given"]

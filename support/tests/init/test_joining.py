@@ -68,4 +68,4 @@ def test_submit_names_the_page_of_a_form_that_is_sent_elsewhere(tmp_path, sent, 
         entry("POST /orders/save", 302, form={"csrf": TOKEN, "reference": "Ring"}, sent=sent, got={"Location": "/"}),
     ]
     actions = of_har(tmp_path, as_exported(entries)).actions
-    assert [one["submit"] for one in actions.values() if "submit" in one] == ["/orders/new"]
+    assert [action["submit"] for action in actions.values() if "submit" in action] == ["/orders/new"]

@@ -36,7 +36,7 @@ def test_the_draft_is_the_profile_of_a_new_workspace(encoding: str, capsys: pyte
     assert "Put in the url" in capsys.readouterr().out
 
 
-def test_it_replaces_the_unchanged_template() -> None:
+def test_the_draft_replaces_the_unchanged_template() -> None:
     assert cli.main(["init"]) == cli.main(COMMAND) == ExitCode.OK
     assert _actions("holdfast.yaml") == ["gets the rings"]
 
@@ -44,14 +44,14 @@ def test_it_replaces_the_unchanged_template() -> None:
 def test_neither_a_profile_nor_an_edited_draft_is_overwritten() -> None:
     Path("holdfast.yaml").write_text("# mine\n")
     assert cli.main(COMMAND) == cli.main(COMMAND) == ExitCode.OK
-    assert [one.name for one in Path().glob("holdfast.openapi*")] == ["holdfast.openapi.yaml"]
+    assert [file.name for file in Path().glob("holdfast.openapi*")] == ["holdfast.openapi.yaml"]
     Path("holdfast.openapi.yaml").write_text("# edited\n")
     assert cli.main(COMMAND) == ExitCode.OK
     assert Path("holdfast.yaml").read_text() + Path("holdfast.openapi.yaml").read_text() == "# mine\n# edited\n"
     assert _actions("holdfast.openapi-2.yaml") == ["gets the rings"]
 
 
-def test_it_lies_beside_a_discovered_profile() -> None:
+def test_the_draft_is_written_next_to_a_discovered_profile() -> None:
     assert "created holdfast.openapi.yaml" in list(init(lambda: "# discovered\n", "api.yaml"))
     assert Path("holdfast.yaml").read_text() == "# discovered\n"
 
@@ -72,7 +72,7 @@ def test_it_lies_beside_a_discovered_profile() -> None:
         ("openapi: 3.0.0\npaths: [a]", "it has no operations under `paths`"),
         ("openapi: 3.0.0\npaths: {/a: {$ref: a.yaml}}", "/a: it refers to a.yaml, and it cannot be read"),
     ],
-    ids=lambda one: one[:30],
+    ids=lambda value: value[:30],
 )
 def test_a_wrong_file_is_refused_and_nothing_is_written(
     content: str, told: str, capsys: pytest.CaptureFixture[str]
@@ -80,13 +80,13 @@ def test_a_wrong_file_is_refused_and_nothing_is_written(
     Path("api.yaml").write_text(content)
     assert cli.main(COMMAND) == ExitCode.USAGE
     assert told in capsys.readouterr().err
-    assert [one.name for one in Path().iterdir()] == ["api.yaml"]
+    assert [file.name for file in Path().iterdir()] == ["api.yaml"]
 
 
 @pytest.mark.parametrize(
     ("name", "told"),
     [("gone.json", "No such file"), (".", "Is a directory"), ("https://example.org/openapi.json", "Save it first")],
 )
-def test_what_is_no_file_is_refused(name: str, told: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_path_that_is_not_a_file_is_rejected(name: str, told: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["init", "--openapi", name]) == ExitCode.USAGE
     assert told in capsys.readouterr().err

@@ -160,7 +160,7 @@ def test_a_body_is_the_least_that_the_schema_allows(site: Draft, schema: Object,
     assert actions["creates a ring"]["json"] == sent
 
 
-def test_a_schema_that_requires_itself_many_times_has_an_end(site: Draft) -> None:
+def test_drafting_a_recursive_schema_terminates(site: Draft) -> None:
     tree = fields(*"abcdefgh", **dict.fromkeys("abcdefgh", ref("Tree")))
     found = site({"/trees": {"post": takes(ref("Tree"))}}, components={"schemas": {"Tree": tree}})
     assert list(found["actions"]["creates a tree"]["json"]) == list("abcdefgh")
@@ -216,7 +216,7 @@ def test_no_clean_up_is_drafted_that_could_hit_a_real_record(site: Draft, key: s
     assert not {"confirmed_by", "undone_by"} & site(_records(key, post))["actions"]["creates a ring"].keys()
 
 
-def test_an_item_below_another_uses_what_was_kept_of_it(site: Draft) -> None:
+def test_a_nested_resource_uses_the_id_kept_from_its_parent(site: Draft) -> None:
     found = site(_records("id", {}) | {"/rings/{r}/stones": {"post": {}}, "/rings/{ring_id}/stones/{id}": {"get": {}}})
     assert found["actions"]["gets a stone"] == {"get": "/rings/{ring}/stones/{stone}"}
     assert "# nothing removes what this creates" in found["text"]
@@ -271,7 +271,7 @@ def test_a_key_in_the_query_goes_with_each_request_that_needs_it(site: Draft) ->
         (takes({"$ref": "../a.json"}), "it refers to ../a.json, outside the document's folder"),
     ],
 )
-def test_what_no_action_can_do_is_named_with_the_reason(site: Draft, post: Object, why: str) -> None:
+def test_unsupported_operations_are_listed_with_the_reason(site: Draft, post: Object, why: str) -> None:
     found = site({"/rings": {"get": {}, "post": post}}, components={"schemas": {"Loop": ref("Loop")}})
     assert list(found["actions"]) == ["gets the rings"]
     assert f"#   POST /rings: {why}" in found["text"]

@@ -101,7 +101,7 @@ def test_no_credential_reaches_the_draft(tmp_path, rest):
         "/a?ticket=abc",
     ],
 )
-def test_nor_does_one_with_a_harmless_name(tmp_path, rest):
+def test_a_credential_with_a_harmless_name_does_not_reach_the_draft(tmp_path, rest):
     draft = of_curl(tmp_path, f"curl {HOME}{rest}")
     assert ("abc" in draft.text, "{env:" in draft.text) == (False, True)
 
@@ -109,11 +109,11 @@ def test_nor_does_one_with_a_harmless_name(tmp_path, rest):
 @pytest.mark.parametrize(
     "rest", ["/a?p=2", "/a?p=12345", "/a?code=DE", "/a?t=1700000000000", "/a?q=abc&zip_code=10115", "/a -d code=sku-7"]
 )
-def test_an_ordinary_value_of_such_a_name_needs_no_variable(tmp_path, rest):
+def test_an_ordinary_value_with_a_credential_like_name_needs_no_variable(tmp_path, rest):
     assert "{env:" not in of_curl(tmp_path, f"curl '{HOME}{rest}'".replace(" -d ", "' -d '")).text
 
 
-def test_nor_does_one_that_was_chosen_from_a_list(tmp_path):
+def test_a_value_chosen_from_a_list_needs_no_variable(tmp_path):
     entries = [entry("GET /api/colours", answer=[{"code": "gold"}]), entry("GET /api/rings?code=gold", answer=[])]
     assert "{env:" not in of_har(tmp_path, entries).text
 
@@ -134,7 +134,7 @@ def test_a_write_stays_under_the_parent_that_was_chosen(tmp_path, tasks, other):
         assert draft.journey == {"again": "creates a task"}
 
 
-def test_a_row_of_a_new_record_and_one_that_is_only_read_are_taken_by_their_place(tmp_path):
+def test_new_and_read_only_rows_are_selected_by_position(tmp_path):
     board = {"id": 5, "name": "Plan", "columns": [{"id": 9}]}
     new = [entry("POST /api/boards", 201, board, json_body={"name": "Plan"}), *created("/api/columns/9/cards")]
     assert "$.columns[0].id" in of_har(tmp_path, new).text
@@ -153,7 +153,7 @@ def test_a_deletion_reaches_no_further_than_its_record(tmp_path):
     assert "although it sends tenant" in draft.text
 
 
-def test_nor_does_one_in_json(tmp_path):
+def test_a_json_deletion_reaches_no_further_than_its_record(tmp_path):
     sent = {"id": 5, "options": {"deleteAll": True}, "confirm": True}
     draft = of_har(tmp_path, [*created("/api/notes"), entry("POST /api/notes/delete", 200, {}, json_body=sent)])
     assert draft.actions[draft.actions["creates a note"]["undone_by"]]["json"] == sent | {

@@ -1,5 +1,5 @@
-# Shape of: Argo Rollouts' blue-green demo; the ReplicaSet is what its controller makes.
-# RIGHT: a website at https://shop.example.org, served by the Rollout shop (3 instances).
+# Modelled on: Argo Rollouts' blue-green demo; the ReplicaSet is what its controller makes.
+# Expected: a website at https://shop.example.org, served by the Rollout shop (3 instances).
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata: {name: shop}

@@ -1,5 +1,5 @@
-# Shape of: CloudNativePG with a Pooler of one instance, written from its source.
-# RIGHT: the database as found, and a word that applications come through pg-pooler (one instance).
+# Modelled on: CloudNativePG with a Pooler of one instance, written from its source.
+# Expected: the database as found, and a word that applications come through pg-pooler (one instance).
 apiVersion: v1
 kind: Secret
 metadata: {name: pg-app}

@@ -1,5 +1,5 @@
-# Shape of: dragonfly-operator, written from its source (the operator moves the label role).
-# RIGHT: a Redis-compatible store that an operator fails over, password df/password (variable DFLY_requirepass); no
+# Modelled on: dragonfly-operator, written from its source (the operator moves the label role).
+# Expected: a Redis-compatible store that an operator fails over, password df/password (variable DFLY_requirepass); no
 #   claim that nobody takes over; check exits 0.
 apiVersion: v1
 kind: Secret

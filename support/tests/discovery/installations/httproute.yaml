@@ -1,5 +1,5 @@
-# Shape of: Gateway API (podinfo's httpRoute, Istio bookinfo).
-# RIGHT: ONE website http://shop.example.org, page /start, served by shop; 'internal' is no website.
+# Modelled on: Gateway API (podinfo's httpRoute, Istio bookinfo).
+# Expected: ONE website http://shop.example.org, page /start, served by shop; 'internal' is not a website.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: shop}

@@ -1,5 +1,5 @@
-# Shape of: podinfo behind ingress-nginx with TLS and a path prefix.
-# RIGHT: url https://apps.example.org with page: /shop.
+# Modelled on: podinfo behind ingress-nginx with TLS and a path prefix.
+# Expected: url https://apps.example.org with page: /shop.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: shop}

@@ -1,5 +1,5 @@
-# Shape of: Harbor's Ingress: /api/ goes to one Deployment, / to another.
-# RIGHT: two things to ask: / for portal, and a page below /api/ for core.
+# Modelled on: Harbor's Ingress: /api/ goes to one Deployment, / to another.
+# Expected: two pages to request: / for portal, and a page below /api/ for core.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: core}

@@ -1,5 +1,5 @@
-# Shape of: Bitnami etcd and nats, Online Boutique's gRPC service on 8080, Argo CD's metrics ports.
-# RIGHT: no website at all; etcd and the broker named as stores that holdfast does not know; recommend gets grpc:
+# Modelled on: Bitnami etcd and nats, Online Boutique's gRPC service on 8080, Argo CD's metrics ports.
+# Expected: no website at all; etcd and the broker named as stores that holdfast does not know; recommend gets grpc:
 #   8080.
 apiVersion: apps/v1
 kind: StatefulSet

@@ -1,5 +1,5 @@
-# Shape of: Istio bookinfo's reviews (also any canary beside a stable Deployment).
-# RIGHT: one Service with 3 instances in all; no 'only one instance'; check exits 0.
+# Modelled on: Istio bookinfo's reviews (also any canary beside a stable Deployment).
+# Expected: one Service with 3 instances in all; no 'only one instance'; check exits 0.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: reviews-v1}

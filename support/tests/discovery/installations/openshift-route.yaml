@@ -1,5 +1,5 @@
-# Shape of: OpenShift's Route (not checked against its source).
-# RIGHT: url https://shop.example.org.
+# Modelled on: OpenShift's Route (not checked against its source).
+# Expected: url https://shop.example.org.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: shop}

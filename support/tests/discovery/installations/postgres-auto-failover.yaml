@@ -1,5 +1,5 @@
 # pg_auto_failover: a monitor and two nodes. Clients list both nodes, with target_session_attrs=read-write.
-# RIGHT: one PostgreSQL, whose `writes_to` is a host list. The monitor is no database, and nothing is called asynchronous.
+# Expected: one PostgreSQL, whose `writes_to` is a host list. The monitor is not a database, and nothing is called asynchronous.
 apiVersion: v1
 kind: Service
 metadata: {name: monitor}

@@ -1,5 +1,5 @@
-# Shape of: Bitnami postgresql with architecture=replication.
-# RIGHT: ONE PostgreSQL: a primary with 2 asynchronous copies and no automatic failover; replication and a restart of
+# Modelled on: Bitnami postgresql with architecture=replication.
+# Expected: ONE PostgreSQL: a primary with 2 asynchronous copies and no automatic failover; replication and a restart of
 #   the primary can be tested.
 apiVersion: v1
 kind: Secret

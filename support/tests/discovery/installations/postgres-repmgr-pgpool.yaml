@@ -1,5 +1,5 @@
-# Shape of: Bitnami postgresql-ha (repmgr; Pgpool is the way in; the password is a file mounted with subPath).
-# RIGHT: service: store-pgpool, account.secret store/password, risks 'copies are asynchronous' and 'only one Pgpool'.
+# Modelled on: Bitnami postgresql-ha (repmgr; Pgpool is the endpoint; the password is a file mounted with subPath).
+# Expected: service: store-pgpool, account.secret store/password, risks 'copies are asynchronous' and 'only one Pgpool'.
 apiVersion: v1
 kind: Secret
 metadata: {name: store}

@@ -1,6 +1,6 @@
-# Shape of: Crunchy PGO (Percona's operator is a fork), written from its source: one StatefulSet per member, Patroni's
+# Modelled on: Crunchy PGO (Percona's operator is a fork), written from its source: one StatefulSet per member, Patroni's
 #   API over HTTPS.
-# RIGHT: ONE PostgreSQL of 3 members under Patroni (scope hippo-ha), service hippo-ha, followers hippo-replicas,
+# Expected: ONE PostgreSQL of 3 members under Patroni (scope hippo-ha), service hippo-ha, followers hippo-replicas,
 #   account hippo-pguser-hippo/password.
 apiVersion: v1
 kind: Secret

@@ -1,5 +1,5 @@
-# Shape of: Bitnami redis-cluster.
-# RIGHT: a Redis Cluster of 6 servers that fails itself over.
+# Modelled on: Bitnami redis-cluster.
+# Expected: a Redis Cluster of 6 servers that fails itself over.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: cache}

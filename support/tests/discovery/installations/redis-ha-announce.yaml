@@ -1,7 +1,7 @@
-# Shape of: DandyDeveloper redis-ha, as in Argo CD's HA manifest. Servers announce the ClusterIP of a Service per pod;
+# Modelled on: DandyDeveloper redis-ha, as in Argo CD's HA manifest. Servers announce the ClusterIP of a Service per pod;
 #   an init container writes the configuration.
-# RIGHT: password cache/auth (variable AUTH), sentinel.master argocd, silence 10 s; NO eviction risk (maxmemory is 0);
-#   risk 'nothing is kept on disk'; HAProxy is no website; a warning that the NetworkPolicy keeps the suite's pods
+# Expected: password cache/auth (variable AUTH), sentinel.master argocd, silence 10 s; NO eviction risk (maxmemory is 0);
+#   risk 'nothing is kept on disk'; HAProxy is not a website; a warning that the NetworkPolicy keeps the observer
 #   out. At run time the announce addresses must count as the pods'.
 apiVersion: v1
 kind: Secret

@@ -1,5 +1,5 @@
-# Shape of: Bitnami redis with default values (two StatefulSets, no Sentinel).
-# RIGHT: ONE Redis: a master with 3 replicas and no automatic failover. Restart and durability of the master could be
+# Modelled on: Bitnami redis with default values (two StatefulSets, no Sentinel).
+# Expected: ONE Redis: a master with 3 replicas and no automatic failover. Restart and durability of the master could be
 #   tested; 'nothing would run' must not exit 0.
 apiVersion: apps/v1
 kind: StatefulSet

@@ -1,6 +1,6 @@
-# Shape of: Bitnami redis / valkey with sentinel.enabled (Sentinel beside each server, same password).
-# RIGHT: redis with password cache/redis-password AND sentinel.password cache/redis-password; no metrics Service in
-#   the profile; RD-106 must not take a server away with the watcher.
+# Modelled on: Bitnami redis / valkey with sentinel.enabled (Sentinel beside each server, same password).
+# Expected: redis with password cache/redis-password AND sentinel.password cache/redis-password; no metrics Service in
+#   the profile; RD-106 must not stop a server along with its Sentinel.
 apiVersion: v1
 kind: Secret
 metadata: {name: cache}

@@ -1,5 +1,5 @@
-# Shape of: spotahome redis-operator, written from its source (Services by role label, Sentinels in a Deployment).
-# RIGHT: redis with sentinel; the Services rfrm (master only) and rfrs (replicas only) are right as they are; check
+# Modelled on: spotahome redis-operator, written from its source (Services by role label, Sentinels in a Deployment).
+# Expected: redis with sentinel; the Services rfrm (master only) and rfrs (replicas only) are right as they are; check
 #   exits 0; RD-106 is skipped or works on a Deployment.
 apiVersion: v1
 kind: Secret

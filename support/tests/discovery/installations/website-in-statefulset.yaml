@@ -1,5 +1,5 @@
-# Shape of: Bitnami keycloak (a StatefulSet; its health page is on a management port).
-# RIGHT: health /health/ready at port 9000; WB-104 runs on a StatefulSet.
+# Modelled on: Bitnami keycloak (a StatefulSet; its health page is on a management port).
+# Expected: health /health/ready at port 9000; WB-104 runs on a StatefulSet.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: login}
