@@ -1,4 +1,4 @@
-"""A profile describes one platform under test. Pointing the suite at another one means writing another profile."""
+"""Loads and validates profiles. A profile is the YAML description of one platform under test."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ __all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "pro
 
 USUAL = default_example()
 
-_LONGEST = 2000  # letters of one mistake, which may quote a key of any length
+_MAX_MESSAGE_LENGTH = 2000  # a message may quote a key of any length
 
 
 class InvalidProfile(Refusal):
-    """A profile has mistakes. `mistakes` counts and lists them."""
+    """The error for an invalid profile. `mistakes` is the part of the message that counts and lists the problems."""
 
     def __init__(self, file: Path, mistakes: str) -> None:
         super().__init__(f"The profile {file.name} has {mistakes}", "", ExitCode.USAGE)
@@ -38,65 +38,70 @@ class InvalidProfile(Refusal):
 
 
 def load_profile(name: str) -> Profile:
-    """The shipped profile of that name, or the one in the file of that path.
+    """Load and validate a profile, given the name of a shipped one or the path of a file.
 
-    Raises Refusal UNKNOWN_SYSTEM when there is none (naming the known ones), USAGE with every mistake of the file.
+    Raises Refusal if there is no such profile, and InvalidProfile with all mistakes if it is invalid.
     """
     file = file_of(name)
     try:
         document = read(file)
     except Unreadable as error:
-        raise _refusal(file, [f"{error}."]) from error
-    body, unset = substituted(document.body)
+        raise _invalid_profile_error(file, [f"{error}."]) from error
+    body, variable_errors = substituted(document.body)
     if format1.is_format1(body):
         body = format1.loaded(body, file)
-    if unset:  # whatever else seems wrong may follow from these
-        raise _refusal(file, unset)
-    own, of_own = _own(body)
-    others = chain(
+    if variable_errors:  # whatever else seems wrong may follow from these
+        raise _invalid_profile_error(file, variable_errors)
+    own_flags, own_errors = _validate_own_section(body)
+    other_errors = chain(
         document.mistakes("the profile"),
         _mistakes_in_promises(body),
         idle_limits(body),
         mistakes_in_names(body),
-        of_own,
+        own_errors,
     )
     try:
         profile = Profile.model_validate(body)
     except ValidationError as error:
-        raise _refusal(file, chain(tell(error, Profile), others)) from error
-    if found := list(islice(chain(others, misfitting_limits(profile.limits)), MOST_TOLD + 1)):
-        raise _refusal(file, found)
-    return profile.model_copy(update={"own": profile.own | own})
+        raise _invalid_profile_error(file, chain(tell(error, Profile), other_errors)) from error
+    if errors := list(islice(chain(other_errors, misfitting_limits(profile.limits)), MOST_TOLD + 1)):
+        raise _invalid_profile_error(file, errors)
+    return profile.model_copy(update={"own": profile.own | own_flags})
 
 
 def _mistakes_in_promises(body: Any) -> Iterable[str]:
-    """Folders of features and ids of promises that do not exist."""
-    catalogued = sorted({one.system for one in promises().values()} - {"suite"})
+    """Return a message for each feature folder or promise id in the raw profile that does not exist."""
+    catalogued = sorted({promise.system for promise in promises().values()} - {"suite"})
     folders = [*GENERAL, *nouns_in(body), *own_sections(), *catalogued]
     known = {"promises": folders, "limits": list(promises()), "expected": list(promises())}
-    return (told for key, there in known.items() for told in unknown(body, (key,), there))
+    return chain.from_iterable(unknown(body, (key,), names) for key, names in known.items())
 
 
-def _own(body: Any) -> tuple[dict[str, bool], list[str]]:
-    """The booleans under `own`, defaults included, and what is wrong there. The schema is that of `promises`."""
+def _validate_own_section(body: Any) -> tuple[dict[str, bool], list[str]]:
+    """Validate the raw profile's key `own` against the schema of the system that `promises` names.
+
+    Return its boolean values, including defaults, and the error messages.
+    """
     if not isinstance(body, dict) or not isinstance(body.get("promises"), list):
         return {}, []
     models = own_sections()
-    wanted = [models[folder] for folder in map(str, body["promises"]) if folder in models]
-    own = body.get("own") or {}
-    if not isinstance(own, dict):  # the model says so
+    schemas = [models[folder] for folder in map(str, body["promises"]) if folder in models]
+    settings = body.get("own") or {}
+    if not isinstance(settings, dict):  # validating the Profile reports that
         return {}, []
-    if not wanted:
-        return {}, [f"own: nothing of this platform's promises reads {key!r}." for key in own]
+    if not schemas:
+        return {}, [f"own: no system under `promises` uses the key {key!r}." for key in settings]
     try:
-        section = wanted[0].model_validate(own)
+        section = schemas[0].model_validate(settings)
     except ValidationError as error:
-        return {}, tell(error, wanted[0], "own")
+        return {}, tell(error, schemas[0], "own")
     return {key: value for key, value in section if isinstance(value, bool)}, []
 
 
-def _refusal(file: Path, mistakes: Iterable[str]) -> Refusal:
-    found = [one[:_LONGEST] for one in islice(mistakes, MOST_TOLD + 1)]
-    number = f"more than {MOST_TOLD}" if len(found) > MOST_TOLD else len(found)
-    told = f"a mistake: {found[0]}" if number == 1 else "\n  ".join([f"{number} mistakes:", *found[:MOST_TOLD]])
-    return InvalidProfile(file, told)
+def _invalid_profile_error(file: Path, mistakes: Iterable[str]) -> Refusal:
+    """Return the error that lists a profile's mistakes, limited in number and length."""
+    messages = [mistake[:_MAX_MESSAGE_LENGTH] for mistake in islice(mistakes, MOST_TOLD + 1)]
+    if len(messages) == 1:
+        return InvalidProfile(file, f"a mistake: {messages[0]}")
+    number = f"more than {MOST_TOLD}" if len(messages) > MOST_TOLD else len(messages)
+    return InvalidProfile(file, "\n  ".join([f"{number} mistakes:", *messages[:MOST_TOLD]]))

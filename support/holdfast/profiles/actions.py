@@ -1,4 +1,4 @@
-"""One action of a website's customers: a request, what its answer must be like, and what is kept of it."""
+"""The schema of a website's action: an HTTP request, the expected response, and the values to extract from it."""
 
 from __future__ import annotations
 
@@ -14,188 +14,199 @@ from holdfast.observer.agent.journeys import exact
 from holdfast.observer.agent.journeys.graphql import DOCUMENT
 from holdfast.profiles.section import Section
 
-# {name}, {secret:<secret>/<key>} or {env:<VARIABLE>}; in double braces it stands for itself. The agent has the same.
+# {name}, {secret:<secret>/<key>} or {env:<VARIABLE>}. Double braces escape it. The observer has a copy of this pattern.
 PLACEHOLDER = re.compile(r"\{\{[A-Za-z_]\w*\}\}|\{((?:secret|env):(?:[^{}]|\{\w+\})*|[A-Za-z_]\w*)\}", re.ASCII)
 VERBS = ("get", "post", "put", "patch", "delete", "submit")
 COMPARISONS = ("equals", "not", "contains", "matches", "count", "at_least", "at_most", "exists")
 _SPACES = str.maketrans(dict.fromkeys("\u00a0\u2007\u202f", " ") | dict.fromkeys("\u200b\u2060\ufeff"))
 # In GraphQL: a text, a comment, a parenthesis, the braces around a single field, or a key that looks like a secret's.
 _GRAPHQL = re.compile(r'"""(?s:.*?)"""|"(?:\\.|[^"\\])*"|#.*|[()]|\{\{\w+\}\}|\{(\w+)\}|(\{)(?=(?:secret|env):[^\w{])')
-_OF_A_WHOLE = {"steps", "values", "confirmed_by", "undone_by", "sign_in"}
+_COMPOSITE_ACTION_KEYS = {"steps", "values", "confirmed_by", "undone_by", "sign_in"}
 
 # `json` is the key that users expect, and also a deprecated method of pydantic's models.
 warnings.filterwarnings("ignore", 'Field name "json"', UserWarning)
 
 
-def _listed(given: object) -> object:
-    return given if isinstance(given, list) else [given]
+def _as_list(value: object) -> list[Any]:
+    return value if isinstance(value, list) else [value]
 
 
-def _text(given: object) -> object:
-    return exact.digits(given) or given
+def _number_to_text(value: object) -> object:
+    """Convert a number to text with exactly the digits that were written. Return any other value unchanged."""
+    return exact.digits(value) or value
 
 
-def _whole_number(given: object) -> object:
-    return int(given) if isinstance(given, str) and re.fullmatch("[0-9]{3}", given) else given
+def _parse_status(value: object) -> object:
+    """Convert a three-digit string to an HTTP status code. Return any other value unchanged."""
+    return int(value) if isinstance(value, str) and re.fullmatch("[0-9]{3}", value) else value
 
 
 def _with_plain_spaces(text: str) -> str:
-    """A no-break space comes with a header that was copied from a page, and no server takes it for a space."""
+    """Replace no-break spaces and drop zero-width ones. Headers copied from a web page often have them."""
     return text.translate(_SPACES)
 
 
-def _with_own_braces(document: str, names: Collection[str] = ()) -> str:
-    """A GraphQL document whose braces around a field, or only around these, are not taken for placeholders."""
+def _escape_graphql_braces(document: str, names: Collection[str] = ()) -> str:
+    """Escape GraphQL selections such as `{id}`, so that they are not read as placeholders.
+
+    Braces inside arguments stay placeholders. If `names` is given, only those fields are escaped.
+    """
     depth = 0
 
-    def piece(one: re.Match[str]) -> str:
+    def escape_token(token: re.Match[str]) -> str:
         nonlocal depth
-        depth += {"(": 1, ")": -1}.get(one[0], 0)
-        if one[1] and not depth and (not names or one[1] in names):
-            return f"{{{one[0]}}}"
-        return "{ " if one[2] else one[0]
+        depth += {"(": 1, ")": -1}.get(token[0], 0)
+        if token[1] and not depth and (not names or token[1] in names):
+            return f"{{{token[0]}}}"
+        return "{ " if token[2] else token[0]
 
-    return _GRAPHQL.sub(piece, document)
+    return _GRAPHQL.sub(escape_token, document)
 
 
-def _with_own_ids(sent: Any) -> Any:
-    """JSON in which no field of a GraphQL request, or of a batch of them, is taken for {id} or {uuid}."""
-    if isinstance(sent, list):
-        return [_with_own_ids(one) if isinstance(one, dict) else one for one in sent]
-    query = sent.get("query") if isinstance(sent, dict) else None
+def _escape_graphql_ids(body: Any) -> Any:
+    """Escape `{id}` and `{uuid}` selections in a JSON body that is a GraphQL request, or a batch of them."""
+    if isinstance(body, list):
+        return [_escape_graphql_ids(request) if isinstance(request, dict) else request for request in body]
+    query = body.get("query") if isinstance(body, dict) else None
     if isinstance(query, str) and DOCUMENT.match(query) and not PLACEHOLDER.match(query.lstrip()):
-        return sent | {"query": _with_own_braces(query, ("id", "uuid"))}
-    return sent
+        return body | {"query": _escape_graphql_braces(query, ("id", "uuid"))}
+    return body
 
 
-def _fields(given: Any) -> Any:
-    """A checkbox or a query takes true and false as words, and nothing as empty."""
-    if not isinstance(given, dict):
-        return given
-    words = {True: "true", False: "false", None: ""}
-    return {
-        name: [words[one] if one is None or isinstance(one, bool) else one for one in _listed(value)]  # type: ignore[attr-defined]
-        for name, value in given.items()
-    }
+def _normalise_form_fields(value: Any) -> Any:
+    """Turn each form or query value into a list. Booleans become "true" or "false", and null becomes ""."""
+    if not isinstance(value, dict):
+        return value
+    texts = {True: "true", False: "false", None: ""}
+    fields: dict[Any, list[Any]] = {}
+    for name, items in value.items():
+        fields[name] = [texts[item] if item is None or isinstance(item, bool) else item for item in _as_list(items)]
+    return fields
 
 
-def _json_path(path: str) -> str:
+def _validate_json_path(path: str) -> str:
     import jsonpath  # slow to import
 
     if not path.startswith("$"):
-        raise ValueError(f"{path!r} is no JSONPath: begin it with $, as in $.order.id")
+        raise ValueError(f"{path!r} is not a valid JSONPath: begin it with $, as in $.order.id")
     try:
         jsonpath.compile(PLACEHOLDER.sub("1", path))
     except jsonpath.JSONPathError as error:
-        raise ValueError(f"{path!r} is no JSONPath ({str(error).splitlines()[0]})") from error
+        raise ValueError(f"{path!r} is not a valid JSONPath ({str(error).splitlines()[0]})") from error
     return path
 
 
-def _regex(text: str) -> str:
+def _validate_regex(text: str) -> str:
     try:
         re.compile(PLACEHOLDER.sub("x", text))
     except (re.error, OverflowError) as error:
-        raise ValueError(f"{text!r} is no regular expression ({error})") from error
+        raise ValueError(f"{text!r} is not a valid regular expression ({error})") from error
     return text
 
 
-def _address(text: str) -> str:
+def _validate_target(text: str) -> str:
+    """Require a request's target to be a path, an HTTP(S) URL, or to start with a placeholder."""
     if not re.match(r"/|https?://[^/{}]+(/|$)|\{\w+\}", text):
-        raise ValueError("begin a path with /, and a whole URL with http:// or https://")
-    if text.startswith("http") and urlsplit(text).port == 0:  # raises ValueError for a port that is no number
+        raise ValueError("begin a path with /, and a full URL with http:// or https://")
+    if text.startswith("http") and urlsplit(text).port == 0:  # raises ValueError for a port that is not a number
         raise ValueError("write a port from 1 to 65535")
     return text
 
 
-def _name(text: str) -> str:
+def _validate_value_name(text: str) -> str:
+    """Require the name of a placeholder's value to be an ASCII identifier."""
     if not re.fullmatch(r"[A-Za-z_]\w*", text, re.ASCII):
-        raise ValueError(f"{text!r} is no name of a value: use letters, digits and _")
+        raise ValueError(f"{text!r} is not a valid name for a value: use letters, digits and _")
     return text
 
 
-def _header(text: str) -> str:
+def _validate_header_name(text: str) -> str:
     if not re.fullmatch(r"[\w!#$%&'*+.^`|~-]+", text, re.ASCII):
-        raise ValueError(f"{text!r} is no name of a header")
+        raise ValueError(f"{text!r} is not a valid header name")
     return text
 
 
-def _compared(wanted: Any) -> Any:
-    if not isinstance(wanted, dict) or exact.digits(wanted):
-        return {"equals": wanted} if isinstance(wanted, dict) else wanted
-    if not wanted or wanted.keys() - set(COMPARISONS):
-        raise ValueError(f"write a value, or a mapping of {', '.join(COMPARISONS)}; an object goes below equals")
-    if "matches" in wanted:
-        wanted = wanted | {"matches": _regex(str(_text(wanted["matches"])))}
-    if not isinstance(wanted.get("exists", True), bool):
+def _validate_comparison(expected: Any) -> Any:
+    """Validate an expectation under `expect.json`: a plain value, or a comparison such as `{at_least: 1}`."""
+    if not isinstance(expected, dict) or exact.digits(expected):
+        return {"equals": expected} if isinstance(expected, dict) else expected
+    if not expected or expected.keys() - set(COMPARISONS):
+        raise ValueError(f"write a value, or a mapping of {', '.join(COMPARISONS)}; put an object under `equals`")
+    if "matches" in expected:
+        expected = expected | {"matches": _validate_regex(str(_number_to_text(expected["matches"])))}
+    if not isinstance(expected.get("exists", True), bool):
         raise ValueError("exists takes true or false")
-    for key in {"count", "at_least", "at_most"} & wanted.keys():
-        if not any(form.fullmatch(str(_text(wanted[key]))) for form in (exact.NUMBER, PLACEHOLDER)):
+    for key in {"count", "at_least", "at_most"} & expected.keys():
+        if not any(form.fullmatch(str(_number_to_text(expected[key]))) for form in (exact.NUMBER, PLACEHOLDER)):
             raise ValueError(f"{key} takes a number")
-    return wanted
+    return expected
 
 
-Text = Annotated[str, BeforeValidator(_text)]
+Text = Annotated[str, BeforeValidator(_number_to_text)]
 Words = Annotated[Text, Field(min_length=1)]
-Sentences = Annotated[list[Words], BeforeValidator(_listed)]
-Target = Annotated[Text, AfterValidator(_address)]
-Fields = Annotated[dict[str, list[Text]], BeforeValidator(_fields)]
-Headers = dict[Annotated[str, AfterValidator(_header)], Annotated[Text, AfterValidator(_with_plain_spaces)]]
-Path = Annotated[str, AfterValidator(_json_path)]
-ValueName = Annotated[str, AfterValidator(_name)]
-Status = Annotated[int, Field(ge=200, le=599, strict=True), BeforeValidator(_whole_number)]
+Sentences = Annotated[list[Words], BeforeValidator(_as_list)]
+Target = Annotated[Text, AfterValidator(_validate_target)]
+Fields = Annotated[dict[str, list[Text]], BeforeValidator(_normalise_form_fields)]
+Headers = dict[
+    Annotated[str, AfterValidator(_validate_header_name)], Annotated[Text, AfterValidator(_with_plain_spaces)]
+]
+Path = Annotated[str, AfterValidator(_validate_json_path)]
+ValueName = Annotated[str, AfterValidator(_validate_value_name)]
+Status = Annotated[int, Field(ge=200, le=599, strict=True), BeforeValidator(_parse_status)]
 
 
 class Expect(Section):
-    """What an answer must be like."""
+    """The expected response to an action's request."""
 
-    status: Annotated[list[Status], BeforeValidator(_listed)] = []
-    """one status or a list; empty: any from 200 to 299, and for `submit` without `follow` a redirect"""
-    contains: Annotated[list[Words], BeforeValidator(_listed)] = []
-    """a text, or a list of texts, that the answer has"""
-    lacks: Annotated[list[Words], BeforeValidator(_listed)] = []
-    """a text, or a list of texts, that it does not have"""
-    json: dict[Path, Annotated[Any, AfterValidator(_compared)]] = {}  # type: ignore[assignment]
-    """JSONPath -> the value there, or a comparison such as {at_least: 1}"""
+    status: Annotated[list[Status], BeforeValidator(_as_list)] = []
+    """the accepted status code, or a list; empty: any 2xx, and also a redirect for `submit` without `follow`"""
+    contains: Annotated[list[Words], BeforeValidator(_as_list)] = []
+    """a text, or a list of texts, that the response must contain"""
+    lacks: Annotated[list[Words], BeforeValidator(_as_list)] = []
+    """a text, or a list of texts, that the response must not contain"""
+    json: dict[Path, Annotated[Any, AfterValidator(_validate_comparison)]] = {}  # type: ignore[assignment]
+    """JSONPath -> the expected value, or a comparison such as {at_least: 1}"""
     headers: Headers = {}
-    """header -> a text that it has"""
+    """response header -> a text that it must contain"""
 
 
 class Keep(Section):
-    """Where a value stands in an answer. A text stands for `json`."""
+    """How to extract a value from a response for later requests. A plain string is short for `json`."""
 
     json: Path | None = None  # type: ignore[assignment]
     """a JSONPath, such as $.order.id"""
     header: str = ""
     """the name of a header, such as Location"""
     cookie: str = ""
-    """the name of a cookie; its percent-encoding is undone, as by the scripts of a page"""
+    """the name of a cookie; its value is percent-decoded, as a page's scripts would do"""
     raw: bool = False
     """true: the cookie stays encoded, as it also does when an action sends it in a Cookie header or in `text`"""
     field: str = ""
     """the name of a form field or a meta tag, such as csrf_token"""
-    regex: Annotated[Text, AfterValidator(_regex)] = ""
-    """keeps the first group of this regular expression, of one of the above or else of the whole answer"""
+    regex: Annotated[Text, AfterValidator(_validate_regex)] = ""
+    """a regular expression whose first group is kept; it searches the source above, or else the whole response"""
 
     @model_validator(mode="before")
     @classmethod
-    def _short(cls, given: object) -> object:
-        return {"json": given} if isinstance(given, str) else given
+    def _expand_shorthand(cls, value: object) -> object:
+        """Accept a plain string as the `json` key."""
+        return {"json": value} if isinstance(value, str) else value
 
     @model_validator(mode="after")
-    def _has_one_place(self) -> Keep:
-        places = sum(map(bool, (self.json, self.header, self.cookie, self.field)))
-        if places > 1 or not (places or self.regex):
+    def _require_one_source(self) -> Keep:
+        sources = sum(map(bool, (self.json, self.header, self.cookie, self.field)))
+        if sources > 1 or not (sources or self.regex):
             raise ValueError("name one of json, header, cookie and field, or a regex")
         return self
 
 
 class Upload(Section):
-    """A file that is uploaded. A text stands for `path`."""
+    """A file to upload. A plain string is short for `path`."""
 
     path: str = ""
-    """the file, from the folder of holdfast.yaml, such as features/ring.png; 512 KiB at most"""
+    """the file's path relative to the folder of holdfast.yaml, such as features/ring.png; 512 KiB at most"""
     text: Text | None = None
-    """its content, in the place of `path`"""
+    """the file's content, instead of `path`"""
     name: Text = ""
     """the file name that is sent; empty: that of `path`"""
     type: str = Field(default="", pattern=r"^$|^[\w.+-]+/[ -~]+$")
@@ -203,23 +214,24 @@ class Upload(Section):
 
     @model_validator(mode="before")
     @classmethod
-    def _short(cls, given: object) -> object:
-        return {"path": given} if isinstance(given, str) else given
+    def _expand_shorthand(cls, value: object) -> object:
+        """Accept a plain string as the `path` key."""
+        return {"path": value} if isinstance(value, str) else value
 
     @model_validator(mode="after")
-    def _has_one_content(self) -> Upload:
+    def _require_path_or_text(self) -> Upload:
         if bool(self.path) == (self.text is not None) or not (self.path or self.name):
             raise ValueError("write the path of a file, or its `name` and `text`")
         if PLACEHOLDER.search(self.path):
-            raise ValueError("a path has no placeholder; `name` and `text` may have one")
+            raise ValueError("`path` cannot contain a placeholder; only `name` and `text` can")
         return self
 
 
 class Action(Section):
-    """What a customer does. It has one of get, post, put, patch, delete, submit and steps."""
+    """Something that a customer does. It needs exactly one of get, post, put, patch, delete, submit and steps."""
 
     get: Target | None = None
-    """the path that is asked for, such as /orders/{order}; or the whole URL, on another host"""
+    """the path for GET, such as /orders/{order}; or a full URL, for another host"""
     post: Target | None = None
     """the path for POST, such as /orders"""
     put: Target | None = None
@@ -229,107 +241,116 @@ class Action(Section):
     delete: Target | None = None
     """the path for DELETE, such as /orders/{order}"""
     submit: Target | None = None
-    """the path of a page whose form is filled in with `form` and sent as by a browser, with its CSRF token"""
+    """the path of a page with a form, which is filled in from `form` and submitted with its CSRF token"""
     steps: Sentences = []
-    """other actions, as sentences, that are done one after the other"""
+    """other actions to perform in order, each written as in a feature"""
     method: str = Field(default="", pattern=r"^[A-Z]*$")
-    """another method for the same path, such as HEAD"""
+    """an HTTP method to use instead, such as HEAD"""
     query: Fields = {}
-    """the parameters behind the ? of the path"""
+    """the query parameters"""
     headers: Headers = {}
     """headers of this request"""
     json: Any | None = None  # type: ignore[assignment]
-    """what is sent as JSON"""
+    """the JSON request body"""
     graphql: str = Field(default="", exclude=True)
     """a GraphQL query or mutation, sent with `post`; `{name}` is a placeholder only between its parentheses"""
     variables: dict[str, Any] = Field(default={}, exclude=True)
     """the variables of `graphql`, such as {id: "{order}"}"""
     form: Fields = {}
-    """what is sent as a form: field -> a value or a list"""
-    files: dict[str, Annotated[list[Upload], BeforeValidator(_listed)]] = {}
+    """the form fields to send: field -> a value or a list"""
+    files: dict[str, Annotated[list[Upload], BeforeValidator(_as_list)]] = {}
     """files that are sent with `form`, as multipart/form-data: field -> a file or a list"""
     text: Text | None = None
-    """what is sent as it is; name its Content-Type under `headers`"""
+    """a raw request body; set its Content-Type under `headers`"""
     basic: Text = Field(default="", pattern=r"^$|:")
     """<user>:<password> for basic authentication, from this request on"""
     follow: bool = False
-    """whether redirects are followed; `expect` and `keep` then speak of the last answer"""
+    """whether redirects are followed; `expect` and `keep` then apply to the last response"""
     expect: Expect = Expect()
-    """what the answer must be like"""
+    """the expected response"""
     keep: dict[ValueName, Keep] = {}
-    """name -> where its value stands in the answer, such as {order: $.id}"""
+    """values to extract from the response for later requests: name -> source, such as {order: $.id}"""
     then_send: Headers = {}
     """headers that the customer sends to the website from now on, such as {Authorization: "Bearer {token}"}"""
     sign_in: bool | None = None
     """true: this is the sign-in, which is repeated when a session ends; false: it is not; empty: inferred"""
     wait_s: float = Field(default=0, le=600)
-    """seconds for which the request is repeated until its answer is as expected"""
+    """for how many seconds the request is retried until the response is as expected"""
     timeout_s: float = Field(default=10, gt=0, le=120)
-    """seconds in which each answer must have come"""
+    """the timeout of each request, in seconds"""
     values: dict[ValueName, Any] = {}
-    """name -> its value, unless the sentence or a column of the step's table gives another"""
+    """default values of placeholders; the step's text or a column of its table overrides them"""
     confirmed_by: Text = ""
-    """the action, as a sentence, that finds again what this one has written; makes it a write of the ledger"""
+    """the action that reads back what this one wrote; with it, holdfast checks that the write is not lost"""
     undone_by: Text = ""
-    """the action, as a sentence, that removes what this one has written when the scenario ends"""
+    """the action that removes what this one wrote, when the scenario ends"""
 
     @model_validator(mode="before")
     @classmethod
-    def _graphql_is_json(cls, given: Any) -> Any:
-        """In a query under `json` other placeholders stay, but a field is never called as a fresh {id}."""
-        if not isinstance(given, dict):
-            return given
-        if "graphql" in given or "variables" in given:
-            if not DOCUMENT.match(document := str(given.get("graphql"))) or not isinstance(given["graphql"], str):
+    def _convert_graphql_to_json(cls, value: Any) -> Any:
+        """Turn the keys `graphql` and `variables` into a `json` body.
+
+        In a GraphQL query that is written under `json`, only the selections `{id}` and `{uuid}` are escaped.
+        """
+        if not isinstance(value, dict):
+            return value
+        if "graphql" in value or "variables" in value:
+            document = value.get("graphql")
+            if not isinstance(document, str) or not DOCUMENT.match(document):
                 raise ValueError('write a query or mutation under graphql, in quotes, such as "{ me {name} }"')
-            if "post" not in given or given.keys() & {"json", "form", "text", "files"}:
+            if "post" not in value or value.keys() & {"json", "form", "text", "files"}:
                 raise ValueError("graphql is sent with post, and without json, form, text and files")
-            variables = {"variables": given["variables"]} if "variables" in given else {}
-            return given | {"json": {"query": _with_own_braces(document), **variables}}
-        return given | {"json": _with_own_ids(given["json"])} if "json" in given else given
+            variables = {"variables": value["variables"]} if "variables" in value else {}
+            return value | {"json": {"query": _escape_graphql_braces(document), **variables}}
+        return value | {"json": _escape_graphql_ids(value["json"])} if "json" in value else value
 
     @model_validator(mode="after")
-    def _is_one_request(self) -> Action:
-        said = self.model_fields_set
+    def _check_key_combinations(self) -> Action:
+        """Reject keys that cannot be combined in one action, such as two HTTP methods or two bodies."""
+        keys = self.model_fields_set
         kinds = [key for key in (*VERBS, "steps") if getattr(self, key)]
-        bodies = [key for key in ("json", "form", "text") if key in said]
+        bodies = [key for key in ("json", "form", "text") if key in keys]
         if len(kinds) != 1:
             raise ValueError(f"it needs one of {', '.join(VERBS)} and steps, and has {' and '.join(kinds) or 'none'}")
-        if self.steps and (more := said - _OF_A_WHOLE):
-            raise ValueError(f"{', '.join(sorted(more))} cannot stand beside steps: put it into one of those actions")
-        if bodies[1:] or (self.submit and (self.method or {"json", "text"} & said)):
-            raise ValueError("it sends one of json, form and text; submit sends only form, by the form's own method")
+        if self.steps and (extra := keys - _COMPOSITE_ACTION_KEYS):
+            raise ValueError(f"{', '.join(sorted(extra))} cannot be combined with steps: move it into one of the steps")
+        if bodies[1:] or (self.submit and (self.method or {"json", "text"} & keys)):
+            raise ValueError("use only one of json, form and text; submit accepts only form, and no method")
         if self.files and (self.get or set(bodies) - {"form"}):
             raise ValueError("files are sent with `form` or alone, by post, put, patch or submit")
         if self.wait_s and (self.confirmed_by or self.undone_by):
-            raise ValueError("wait_s would write again and again: put it into the action that looks for the result")
+            raise ValueError("wait_s would repeat the write: move it to the action that reads the result")
         if self.sign_in and self.creates:
             raise ValueError("a sign-in is repeated when a session ends, so it cannot have confirmed_by or undone_by")
         return self
 
     @property
     def verb(self) -> str:
-        """The key that has its path; empty for one of several steps."""
+        """The key that holds the action's path, such as "post", or "" if the action consists of `steps`."""
         return next((key for key in VERBS if getattr(self, key)), "")
 
     @property
     def creates(self) -> bool:
+        """Whether the action writes data, as `confirmed_by` or `undone_by` indicates."""
         return bool(self.confirmed_by or self.undone_by)
 
     @property
     def signs_in(self) -> bool:
-        """Whether it gives a customer credentials: it sets lasting headers, or sends a password and writes nothing."""
+        """Whether the action looks like a sign-in: it sets headers for later requests, or sends a secret and writes
+        nothing.
+        """
         sent = placeholders([self.json, self.form, self.text])
-        proves = self.basic or any(":" in name for name in sent)
-        return any(self.then_send.values()) or bool(proves and not self.creates)
+        sends_credentials = self.basic or any(":" in name for name in sent)
+        return any(self.then_send.values()) or bool(sends_credentials and not self.creates)
 
 
-def placeholders(part: Any) -> Iterator[str]:
-    """What stands in braces anywhere in it, such as order or env:TOKEN."""
-    if isinstance(part, str):
-        for name in filter(None, PLACEHOLDER.findall(part)):
+def placeholders(value: Any) -> Iterator[str]:
+    """Yield the name of every `{placeholder}` in a string or nested collection, such as `order` or `env:TOKEN`."""
+    if isinstance(value, str):
+        for name in filter(None, PLACEHOLDER.findall(value)):
             yield from (name, *placeholders(name))
-    elif isinstance(part, dict):
-        yield from placeholders([*part, *part.values()])
-    elif isinstance(part, list | tuple):
-        yield from (name for one in part for name in placeholders(one))
+    elif isinstance(value, dict):
+        yield from placeholders([*value, *value.values()])
+    elif isinstance(value, list | tuple):
+        for item in value:
+            yield from placeholders(item)

@@ -12,32 +12,34 @@ from holdfast.profiles.section import Section
 
 
 class Background(Section):
-    """Jobs, and the workers that do them."""
+    """A website's background jobs, and the workers that process them."""
 
     workers: list[str] = Field(min_length=1)
-    """the names of the workloads that do the jobs"""
+    """the names of the workloads that process the jobs"""
     first: Sentences = []
-    """what is done once, such as: signs in; empty: `first` of the journey"""
+    """actions to perform once at the start, such as `signs in`; empty: the journey's `first`"""
     job: str = ""
-    """the action that starts a job, `confirmed_by` one that finds its result; empty: WB-115 is skipped"""
+    """the action that starts a job; its `confirmed_by` must find the job's result; empty: WB-115 is skipped"""
     running: str = ""
     """the action that succeeds only while a worker is doing that job"""
     every_s: float = Field(default=1, ge=0.1, le=10)
     """seconds between two jobs"""
 
     def mistakes(self, actions: Mapping[str, Action]) -> list[str]:
-        """What keeps a job from being followed to its result."""
-        named = filter(None, (*self.first, self.job, self.running))
-        if unknown := [one for one in named if not sentences.said(one, actions)]:
-            return [f"background names {one!r}, which is no action{sentences.hint(one, actions)}" for one in unknown]
-        job, running = (sentences.said(one, actions) if one else None for one in (self.job, self.running))
+        """Return an error message for each action that this section needs but that is missing or unsuitable."""
+        references = filter(None, (*self.first, self.job, self.running))
+        if unknown := [text for text in references if not sentences.said(text, actions)]:
+            return [
+                f"background names {text!r}, which is not an action{sentences.hint(text, actions)}" for text in unknown
+            ]
+        job, running = (sentences.said(text, actions) if text else None for text in (self.job, self.running))
         if job is None:
             return []
-        found = []
+        errors = []
         if not actions[job.name].confirmed_by:
-            found.append(f"the job {job.name!r} needs `confirmed_by`: the action that finds its result")
+            errors.append(f"the job {job.name!r} needs `confirmed_by`: the action that finds its result")
         if running is None:
-            found.append("background needs `running`: an action that succeeds only while a worker is doing the job")
-        elif any(one.creates for one in sentences.within(actions, running.name)):
-            found.append(f"background names {running.name!r} as `running`, which writes")
-        return found
+            errors.append("background needs `running`: an action that succeeds only while a worker is doing the job")
+        elif any(action.creates for action in sentences.within(actions, running.name)):
+            errors.append(f"background names {running.name!r} as `running`, but that action writes data")
+        return errors

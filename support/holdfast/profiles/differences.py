@@ -1,4 +1,4 @@
-"""How one platform differs from what was agreed for all: its limits, its known defects, and what may not be done."""
+"""The profile's keys `limits`, `expected`, `lacks` and `allow`, which adapt the shipped promises to one platform."""
 
 from __future__ import annotations
 
@@ -13,69 +13,72 @@ from holdfast.profiles.section import Section
 from holdfast.profiles.values import consent, reason
 
 BY_HOST = ("fail_over", "test_data")  # the keys of `allow` that name hosts
-TIME = re.compile(
-    r"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:millisecond|second|minute|hour)s?"
-)  # as the features write one
+TIME = re.compile(r"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:millisecond|second|minute|hour)s?")
 
 
-def spaced(words: str) -> str:
-    """With a space before the percent sign, as the features write it."""
-    return re.sub(r"(?<=\d)\s?%", " %", words)
+def spaced(text: str) -> str:
+    """Put a space between each number and its percent sign, as the features do."""
+    return re.sub(r"(?<=\d)\s?%", " %", text)
 
 
 class ChangedLimit(Section):
-    """A business limit that the owner of this platform has changed, in the words of the sentence that promises it."""
+    """An override of a promise's limit. It replaces text in the promise's Then steps."""
 
     words: dict[str, str] = Field(title="<words of the promise>", min_length=1)
-    """the words of the promise -> those that hold here, such as "30 seconds": "60 seconds" """
+    """text in the promise -> its replacement, such as "30 seconds": "60 seconds" """
     reason: str
-    """why it is another one here; the report says it"""
+    """why the limit is different here; the report shows it"""
 
     @model_validator(mode="before")
     @classmethod
-    def _words_beside_the_reason(cls, given: Any) -> Any:
-        if not isinstance(given, dict) or "words" in given:
-            return given
-        if empty := [key for key, value in given.items() if key != "reason" and value in ({}, "", None)]:
-            raise ValueError(f'"{empty[0]}" needs the words that hold here after it')
-        words = {str(key): str(value) for key, value in given.items() if key != "reason"}
-        return {"words": words} | ({"reason": given["reason"]} if "reason" in given else {})
+    def _collect_replacements(cls, raw: Any) -> Any:
+        """Move every key other than `reason` into `words`, the mapping from old text to new text."""
+        if not isinstance(raw, dict) or "words" in raw:
+            return raw
+        if empty := [key for key, value in raw.items() if key != "reason" and value in ({}, "", None)]:
+            raise ValueError(f'"{empty[0]}" needs its replacement text as a value')
+        fields: dict[str, Any] = {"words": {str(key): str(value) for key, value in raw.items() if key != "reason"}}
+        if "reason" in raw:
+            fields["reason"] = raw["reason"]
+        return fields
 
     @field_validator("words")
     @classmethod
-    def _percent_as_the_features_write_it(cls, words: dict[str, str]) -> dict[str, str]:
+    def _normalise_percent_signs(cls, words: dict[str, str]) -> dict[str, str]:
         return {spaced(old): spaced(new) for old, new in words.items()}
 
     @model_validator(mode="after")
-    def _a_time_stays_a_time(self) -> ChangedLimit:
+    def _validate_durations(self) -> ChangedLimit:
+        """Require that a duration is replaced by another duration."""
         if wrong := [new for old, new in self.words.items() if TIME.fullmatch(old) and not TIME.fullmatch(new)]:
-            raise ValueError(f'{", ".join(map(repr, wrong))} is no time: write "60 seconds" or "2 minutes"')
+            raise ValueError(f'{", ".join(map(repr, wrong))} is not a duration: write "60 seconds" or "2 minutes"')
         return self
 
 
 class KnownDefect(Section):
-    """A promise that this platform is known to break. Its result stays what it is, the report says that it is known."""
+    """A promise that this platform is known to break. The result does not change, but the report marks it as known."""
 
     reason: str
     """what is broken"""
     until: date
-    """the day by which it will be mended; afterwards nothing is said of it any more"""
+    """the date by which it will be fixed; after that, it is no longer marked as known"""
 
     @field_validator("until", mode="before")
     @classmethod
-    def _is_a_day(cls, given: Any) -> Any:
-        if isinstance(given, int | float) or re.fullmatch(r"[-+]?[\d.]+", str(given)):  # else seconds since 1970
-            raise ValueError("write a day as 2027-03-31")
-        if isinstance(given, str) and re.fullmatch(r"\d{4}-\d\d-\d\d", given):
+    def _parse_date(cls, raw: Any) -> Any:
+        """Parse an ISO date. Reject a number, which pydantic would read as a Unix timestamp."""
+        if isinstance(raw, int | float) or re.fullmatch(r"[-+]?[\d.]+", str(raw)):
+            raise ValueError("write a date such as 2027-03-31")
+        if isinstance(raw, str) and re.fullmatch(r"\d{4}-\d\d-\d\d", raw):
             try:
-                return date.fromisoformat(given)
+                return date.fromisoformat(raw)
             except ValueError:
-                raise ValueError(f"there is no day {given}; write year-month-day, as 2027-03-31") from None
-        return given
+                raise ValueError(f"{raw} is not a valid date; write year-month-day, such as 2027-03-31") from None
+        return raw
 
 
 class Lacks(Section):
-    """What may not be done on this platform although the suite could, each with the reason why."""
+    """Opt-outs: what holdfast must not do on this platform. Each value is the reason."""
 
     exec: str = ""
     """why no command may be run in a container"""
@@ -88,16 +91,16 @@ class Lacks(Section):
     network_policies: str = ""
     """why network policies are not enforced here"""
     destructive: str = ""
-    """why neither the last pod of a workload nor a node may be taken away"""
+    """why holdfast may not take down a node or the last pod of a workload"""
 
-    _are_reasons = field_validator("*", mode="before")(reason)
+    _validate_reasons = field_validator("*", mode="before")(reason)
 
 
 class Allow(Section):
-    """Permits what is refused by default, each with the reason why that is acceptable here."""
+    """Opt-ins for what holdfast does not do by default. Each value is the reason why that is acceptable here."""
 
     data_loss: str = ""
-    """why a primary may be stopped although writes can be lost with it that were confirmed"""
+    """why a primary may be stopped even though confirmed writes can be lost"""
     node_agent: str = ""
     """why a privileged pod may run on a node during a fault, to freeze a container or to drop a pod's packets"""
     cordon: str = ""
@@ -113,22 +116,24 @@ class Allow(Section):
 
     @field_validator("*", mode="before")
     @classmethod
-    def _are_consents(cls, given: Any, info: ValidationInfo) -> Any:
+    def _validate_opt_ins(cls, raw: Any, info: ValidationInfo) -> Any:
+        """Require each opt-in to be a real reason, or for external stores a mapping from hosts to reasons."""
         if info.field_name not in BY_HOST:
-            return consent(given)
-        if not isinstance(given, dict) or not all(str(consent(one)).strip() for one in given.values()):
-            raise ValueError('no label can protect such a store, so name its host: {<host>: "<reason>"}')
-        return given
+            return consent(raw)
+        if not isinstance(raw, dict) or not all(str(consent(text)).strip() for text in raw.values()):
+            raise ValueError('an external store needs an opt-in for its host: write {<host>: "<reason>"}')
+        return raw
 
     def why_no_fail_over(self, host: str) -> str:
-        """Why the store at this host is not failed over; empty when it may be."""
+        """Return why holdfast may not fail over the external store at this host, or "" if it may."""
         return "" if host in self.fail_over else f"the profile does not name {host} under `allow.fail_over`"
 
     def why_no_test_data(self, host: str) -> str:
-        """Why nothing is written to the store at this host; empty when that is allowed."""
+        """Return why holdfast may not write test data to the external store at this host, or "" if it may."""
         allowed = host in (*self.fail_over, *self.test_data)
         return "" if allowed else f"the profile does not name {host} under `allow.test_data`"
 
     @property
     def cordons(self) -> bool:
+        """Whether holdfast may cordon nodes."""
         return bool(self.cordon or self.drain)

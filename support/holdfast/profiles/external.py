@@ -1,4 +1,4 @@
-"""Where a store outside the cluster is."""
+"""The key `external` of a store: its address outside the cluster."""
 
 from __future__ import annotations
 
@@ -15,8 +15,11 @@ from holdfast.profiles.section import Section
 _LABEL = r"[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9])?"
 
 
-def _host(text: str) -> str:
-    """In one spelling, since a consent names it. Never says what was given: a URL may hold a password."""
+def _normalise_host(text: str) -> str:
+    """Validate a DNS name or IP address and return its canonical spelling, so that opt-ins can be matched to it.
+
+    The error never repeats the value, which may be a URL with a password.
+    """
     with contextlib.suppress(ValueError):
         return str(ipaddress.ip_address(text))
     if len(text) > 253 or not re.fullmatch(rf"{_LABEL}(\.{_LABEL})*\.?", text.lower()):
@@ -24,16 +27,16 @@ def _host(text: str) -> str:
     return text.lower()
 
 
-Host = Annotated[str, AfterValidator(_host)]
+Host = Annotated[str, AfterValidator(_normalise_host)]
 
 
 class External(Section):
-    """The address of a store that has no pods here, such as a cloud provider's."""
+    """The address of a store outside the cluster, such as a managed cloud database."""
 
     host: Host
     """the name by which applications reach its primary; pods of any namespace must be able to resolve it"""
     port: int = Field(0, ge=0, le=65535)
-    """its port; 0: the usual one of its kind"""
+    """its port; 0: the default port of this kind of store"""
 
     def __str__(self) -> str:
         return with_port(self.host, self.port)

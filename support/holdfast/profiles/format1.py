@@ -1,4 +1,4 @@
-"""Converts a profile of format 1 (release c1a437c) to today's. Which key goes where is in base.releases' tables."""
+"""Converts a profile from format 1 (release c1a437c). The mapping of keys is in the tables of `base.releases`."""
 
 from __future__ import annotations
 
@@ -12,76 +12,79 @@ from typing import Any
 from holdfast.base.releases import table
 from holdfast.base.yaml_files import Place
 
-_NOTED = "HOLDFAST_FORMAT_NOTED"  # the files of which this process or its parent has said it
+_WARNED_VARIABLE = "HOLDFAST_FORMAT_NOTED"  # lists the files that this process or its parent has already warned about
 _KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 
 
 def is_format1(body: Any) -> bool:
-    """Whether it has the top-level keys of format 1, and none of those that replaced them."""
+    """Return whether a raw profile has the top-level keys of format 1, and none of those that replaced them."""
     keys = set(body) if isinstance(body, dict) else set()
     return {"system", "kube"} <= keys and keys.isdisjoint({"promises", "cluster"})
 
 
 def converted(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
-    """Today's profile, and what its owner has to know: the keys without a successor, and the new guard."""
-    new, left = deepcopy(table("profile_base")), []
-    for place, value in _values(body, ()):
-        target, suffix = _successor(place)
+    """Convert a raw profile from format 1. Return it with a note about obsolete keys and the new data-loss opt-in."""
+    new, obsolete = deepcopy(table("profile_base")), []
+    for path, value in _flatten(body, ()):
+        target, suffix = _current_key_path(path)
         if not target:
-            left += [] if (place, [value]) == (("system",), new["promises"]) else [".".join(place)]
+            is_implied = path == ("system",) and [value] == new["promises"]
+            if not is_implied:
+                obsolete.append(".".join(path))
             continue
         if target[0] == "lacks":
             if str(value).lower() in ("true", "yes", "on", "1"):
                 continue
-            value = f"{'.'.join(place)} was switched off"
+            value = f"{'.'.join(path)} was switched off"
         if target[:2] == ("configuration", "secrets") and isinstance(value, list):
             value = [table("profile_parts").get(str(part), part) for part in value]
-        holder = new
+        parent = new
         for key in target[:-1]:
-            holder = holder.setdefault(key, {}) if isinstance(holder, dict) else None
-        if isinstance(holder, dict):  # else a section is no mapping, which validation reports
-            holder[target[-1]] = f"{value}{suffix}" if suffix else value
+            parent = parent.setdefault(key, {}) if isinstance(parent, dict) else None
+        if isinstance(parent, dict):  # else a section is not a mapping, which validation reports
+            parent[target[-1]] = f"{value}{suffix}" if suffix else value
     guard = "Stopping a primary that could lose confirmed writes now needs `allow: {data_loss: <reason>}`."
-    return new, f"Keys without a successor, which have no effect: {', '.join(left) or 'none'}. {guard}"
+    return new, f"Obsolete keys, which have no effect: {', '.join(obsolete) or 'none'}. {guard}"
 
 
 def loaded(body: dict[str, Any], file: Path) -> dict[str, Any]:
-    """Today's profile. Says once for each command that the file is old."""
+    """Convert a raw profile from format 1, and warn once per command that its file is outdated."""
     new, note = converted(body)
-    noted = os.environ.get(_NOTED, "")
+    noted = os.environ.get(_WARNED_VARIABLE, "")
     if str(file.absolute()) not in noted.splitlines():
-        os.environ[_NOTED] = f"{noted}\n{file.absolute()}"
+        os.environ[_WARNED_VARIABLE] = f"{noted}\n{file.absolute()}"
         sys.stderr.write(f"{file.name} is in format 1 (c1a437c); `holdfast upgrade {file}` converts it. {note}\n")
     return new
 
 
-def _values(node: Any, place: Place) -> Iterator[tuple[Place, Any]]:
-    """Every value that says something, with its keys; those that are one value today are joined."""
+def _flatten(node: Any, path: Place) -> Iterator[tuple[Place, Any]]:
+    """Yield the key path and value of every non-empty leaf. Old keys that are now a single value are combined."""
     if not isinstance(node, dict):
-        yield from [] if node in ("", None) else [(place, node)]
+        if node not in ("", None):
+            yield path, node
         return
     node = dict(node)
-    if place[:-1] == ("parts",):
+    if path[:-1] == ("parts",):
         if node.get("kind") in _KINDS and "name" in node:
             kind = node.pop("kind").lower()
             node[kind] = node.pop("name")
         if not (isinstance(node.get("number"), dict) and "hpa" in node["number"]):
             node["replicas"] = node.pop("number", None)
-    elif place[:-1] == ("credentials",) and {"secret", "key"} <= set(node):
+    elif path[:-1] == ("credentials",) and {"secret", "key"} <= set(node):
         node["secret"] = f"{node['secret']}/{node.pop('key')}"
-    elif place == ("entrance",) and "host" in node:
+    elif path == ("entrance",) and "host" in node:
         node["url"] = f"{node.pop('scheme', 'http')}://{node.pop('host')}"
-    elif place[:-1] == ("services",) and set(node) == {"name", "ports"} and isinstance(node["ports"], list):
-        yield place, f"{node.pop('name')}:{','.join(map(str, node.pop('ports')))}"
+    elif path[:-1] == ("services",) and set(node) == {"name", "ports"} and isinstance(node["ports"], list):
+        yield path, f"{node.pop('name')}:{','.join(map(str, node.pop('ports')))}"
     for key, value in node.items():
-        yield from _values(value, (*place, str(key)))
+        yield from _flatten(value, (*path, str(key)))
 
 
-def _successor(place: Place) -> tuple[Place, str]:
-    """Today's keys (none: there is no successor), and a text to append to the value."""
+def _current_key_path(path: Place) -> tuple[Place, str]:
+    """Return the current path for a key path of format 1, or () if it is obsolete, and a suffix for its value."""
     for old, new in table("profile_keys").items():
         keys = old.split(".")
-        if len(keys) <= len(place) and all(key in ("*", mine) for key, mine in zip(keys, place, strict=False)):
+        if len(keys) <= len(path) and all(key in ("*", actual) for key, actual in zip(keys, path, strict=False)):
             target, _, suffix = (new or "").partition("=")
-            return (*target.split("."), *place[len(keys) :]) if new else (), suffix
+            return (*target.split("."), *path[len(keys) :]) if new else (), suffix
     return (), ""

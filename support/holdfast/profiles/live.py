@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any, TypeVar
 
 from holdfast.kube import Cluster, Json, NotFound
@@ -18,55 +18,77 @@ Entry = TypeVar("Entry", bound=WorkloadSection)
 
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 # Selects nothing: an empty selector would mean every pod of the namespace.
-_NOBODY = "holdfast.dev/no-such-workload"
-_AT_ONCE = 8  # questions to the API server
+_MATCH_NOTHING = "holdfast.dev/no-such-workload"
+_MAX_CONCURRENT_REQUESTS = 8
 
 
 def completed(profile: Profile, cluster: Cluster) -> Profile:
-    """The profile with selector and container of every entry; one whose workload is not there has no pods."""
-    place = profile.cluster.namespace
-    with ThreadPoolExecutor(_AT_ONCE) as pool:
-        asked = {
-            key: {name: pool.submit(_complete, entry, cluster, place) for name, entry in getattr(profile, key).items()}
-            for key in ("workloads", *KINDS)
-        }
-    groups = {key: {name: one.result() for name, one in entries.items()} for key, entries in asked.items()}
+    """Return the profile with each entry's pod selector and main container filled in from the cluster.
+
+    An entry whose workload does not exist gets a selector that matches no pod.
+    """
+    namespace = profile.cluster.namespace
+    futures: dict[str, dict[str, Future[Any]]] = {}
+    with ThreadPoolExecutor(_MAX_CONCURRENT_REQUESTS) as pool:
+        for key in ("workloads", *KINDS):
+            entries = getattr(profile, key)
+            futures[key] = {
+                name: pool.submit(_complete_entry, entry, cluster, namespace) for name, entry in entries.items()
+            }
+    groups: dict[str, Any] = {}
+    for key, by_name in futures.items():
+        groups[key] = {name: future.result() for name, future in by_name.items()}
     return profile.model_copy(update=groups)
 
 
-def _complete(entry: Entry, cluster: Cluster, namespace: str) -> Entry:
+def _complete_entry(entry: Entry, cluster: Cluster, namespace: str) -> Entry:
+    """Return an entry with its selector and container filled in, and those of its companions, such as Sentinels."""
     if not entry.has_pods:
-        return entry.model_copy(update={"selector": _NOBODY})
+        return entry.model_copy(update={"selector": _MATCH_NOTHING})
     nested = {key: getattr(entry, key) for key in entry.companion_keys} if isinstance(entry, StoreSection) else {}
-    changes: dict[str, Any] = {key: _complete(one, cluster, namespace) for key, one in nested.items() if one}
-    if made := entry.operated:
-        changes |= {"selector": entry.selector or made.selector, "container": entry.container or made.container}
+    changes: dict[str, Any] = {
+        key: _complete_entry(companion, cluster, namespace) for key, companion in nested.items() if companion
+    }
+    if resource := entry.operated:
+        changes |= {"selector": entry.selector or resource.selector, "container": entry.container or resource.container}
     elif not (entry.selector and entry.container):
         try:
             specs = [body["spec"] for body in objects_of(cluster, namespace, entry)]
         except NotFound:
             specs = []
         changes["selector"] = entry.selector or _selector(entry, specs)
-        changes["container"] = entry.container or _container(next(iter(specs), {}), entry.port)
+        changes["container"] = entry.container or _main_container(next(iter(specs), {}), entry.port)
     return entry.model_copy(update=changes)
 
 
 def _selector(entry: WorkloadSection, specs: Sequence[Json]) -> str:
-    """It may match more than the entry's pods, which are known by their owners."""
+    """Return a label selector that covers all these workload specs.
+
+    It may match other pods too, so the entry's pods are finally identified by their owners.
+    """
     if not specs:
-        return _NOBODY
+        return _MATCH_NOTHING
     selectors = [spec.get("selector", {}) for spec in specs]
     if entry.owner:  # the next ReplicaSet has another hash
-        labels = [one.get("matchLabels") or {} for one in selectors]
-        selectors = [{"matchLabels": {key: value for key, value in one.items() if "hash" not in key}} for one in labels]
-    return as_text(of_all(selectors)) or ("" if entry.owner or len(specs) > 1 else _NOBODY)
+        for index, selector in enumerate(selectors):
+            labels = selector.get("matchLabels") or {}
+            selectors[index] = {"matchLabels": {key: value for key, value in labels.items() if "hash" not in key}}
+    if text := as_text(of_all(selectors)):
+        return text
+    return "" if entry.owner or len(specs) > 1 else _MATCH_NOTHING
 
 
-def _container(spec: Json, port: int) -> str:
-    """The one that kubectl would take; without a default the one with this port, else the first. Never a mesh's."""
+def _main_container(spec: Json, port: int) -> str:
+    """Return the name of kubectl's default container, or else of the one with this port, or else of the first.
+
+    A service mesh's sidecar is never chosen.
+    """
     template = spec.get("template", {})
-    named = template.get("metadata", {}).get("annotations", {}).get(_DEFAULT_CONTAINER)
+    default = template.get("metadata", {}).get("annotations", {}).get(_DEFAULT_CONTAINER)
     containers = own_containers(template.get("spec", {})) or [{"name": ""}]
-    ports = {own["containerPort"]: one["name"] for one in reversed(containers) for own in one.get("ports") or []}
-    names = [one["name"] for one in containers]
-    return str(named if named in names else ports.get(port, names[0]))
+    if any(container["name"] == default for container in containers):
+        return str(default)
+    for container in containers:
+        if any(declared["containerPort"] == port for declared in container.get("ports") or []):
+            return str(container["name"])
+    return str(containers[0]["name"])

@@ -1,4 +1,4 @@
-"""Every mistake of a profile in one sentence each: where it is, which key was probably meant, what belongs there."""
+"""Turns pydantic's validation errors into messages that name the key, a likely correction, and what is expected."""
 
 from __future__ import annotations
 
@@ -16,102 +16,114 @@ Place = tuple[int | str, ...]  # keys and names from the top of the file
 MOST_TOLD = 50  # mistakes reported for one file: more do not help, and each takes time to explain
 
 _MISSING, _UNKNOWN, _CHECKED, _VALUE = "missing", "extra_forbidden", "value_error", "value"
-# In the place of regular expressions and of a parser's words.
-_PLAINLY = {
-    "string_pattern_mismatch": "it is not written in the right form",
-    "date_from_datetime_parsing": "write a day as 2027-03-31",
-    "date_from_datetime_inexact": "write a day as 2027-03-31",
-    "string_type": "text belongs here; put a number, true or false in quotes",
+# These replace pydantic's messages, which quote regular expressions or use a parser's terms.
+_PLAIN_MESSAGES = {
+    "string_pattern_mismatch": "the value has the wrong format",
+    "date_from_datetime_parsing": "write a date such as 2027-03-31",
+    "date_from_datetime_inexact": "write a date such as 2027-03-31",
+    "string_type": "the value must be a string; put a number, true or false in quotes",
 }
 
 
-def tell(error: ValidationError, model: type[BaseModel], above: str = "") -> list[str]:
-    """One sentence for each mistake; `above`: the key under which `model` stands."""
-    known = [_whole(*_found(one), model) for one in error.errors()[: 4 * MOST_TOLD]]
-    misspelt = {(place[:-1], _meant(place, model)) for kind, place, _ in known if kind == _UNKNOWN}
-    told = {place: _sentence(kind, place, message, model, above) for kind, place, message in reversed(known)}
-    lacking = [place for kind, place, _ in known if kind == _MISSING and (place[:-1], place[-1]) in misspelt]
-    return [sentence for place, sentence in reversed(told.items()) if place not in lacking]
+def tell(error: ValidationError, model: type[BaseModel], parent_key: str = "") -> list[str]:
+    """Return one readable message for each invalid key. `parent_key` is the key under which `model` is nested.
+
+    A required key is not reported as missing if a misspelling of it is reported.
+    """
+    errors = [_collapse_union_error(*_parse_error(details), model) for details in error.errors()[: 4 * MOST_TOLD]]
+    misspelt = {(location[:-1], _closest_key(location, model)) for kind, location, _ in errors if kind == _UNKNOWN}
+    messages = {
+        location: _format_error(kind, location, message, model, parent_key)
+        for kind, location, message in reversed(errors)
+    }
+    redundant = [
+        location for kind, location, _ in errors if kind == _MISSING and (location[:-1], location[-1]) in misspelt
+    ]
+    return [text for location, text in reversed(messages.items()) if location not in redundant]
 
 
-def _found(error: Mapping[str, Any]) -> tuple[str, Place, str]:
-    """Kind, place and message of a mistake; pydantic's own, unless the value shows a likelier cause."""
-    kind, given = error["type"], error["input"]
-    if kind.endswith("_type") and kind != "model_type" and given in ({}, None):
+def _parse_error(error: Mapping[str, Any]) -> tuple[str, Place, str]:
+    """Return the type, key path and message of a pydantic error, with a better message for common YAML mistakes."""
+    kind, value = error["type"], error["input"]
+    if kind.endswith("_type") and kind != "model_type" and value in ({}, None):
         return _VALUE, error["loc"], "it has no value; text that begins with # needs quotes"
-    if kind not in (_MISSING, _UNKNOWN) and isinstance(given, str) and "${" in given:
-        return _VALUE, error["loc"], "it has a variable, which is replaced only if the key `variables` names it"
+    if kind not in (_MISSING, _UNKNOWN) and isinstance(value, str) and "${" in value:
+        return _VALUE, error["loc"], "it contains a variable, which is replaced only if it is listed under `variables`"
     return kind, error["loc"], error["msg"]
 
 
-def _whole(kind: str, place: Place, message: str, model: type[BaseModel]) -> tuple[str, Place, str]:
-    """A mistake without the forms that were tried for a value of several: of `replicas`, not of `replicas.int`."""
-    for end in range(1, len(place)):
-        section = _section_at(model, place[: end - 1])
-        field = section.model_fields.get(str(place[end - 1])) if section else None
-        if field and _has_forms(field.annotation):
-            return _VALUE, place[:end], "this value does not fit"
-    return kind, tuple(key for key in place if key != "[key]"), message
+def _collapse_union_error(kind: str, location: Place, message: str, model: type[BaseModel]) -> tuple[str, Place, str]:
+    """Report an error inside a union at the key itself: at `replicas`, not at `replicas.int`."""
+    for end in range(1, len(location)):
+        section = _section_at(model, location[: end - 1])
+        field = section.model_fields.get(str(location[end - 1])) if section else None
+        if field and _is_union(field.annotation):
+            return _VALUE, location[:end], "the value is not valid"
+    return kind, tuple(key for key in location if key != "[key]"), message
 
 
-def _has_forms(annotation: Any) -> bool:
-    """Whether a value may be of one type or another; None beside a type is no form of it."""
+def _is_union(annotation: Any) -> bool:
+    """Return whether the annotation is a union of at least two types other than None."""
     return (
         get_origin(annotation) in (UnionType, Union)
-        and len([one for one in get_args(annotation) if one is not NoneType]) > 1
+        and len([member for member in get_args(annotation) if member is not NoneType]) > 1
     )
 
 
-def _meant(place: Place, model: type[BaseModel]) -> str:
-    """The key that a misspelt one is close to; empty when there is none."""
-    section = _section_at(model, place[:-1])
-    return next(iter(difflib.get_close_matches(str(place[-1]), section.model_fields if section else (), n=1)), "")
+def _closest_key(location: Place, model: type[BaseModel]) -> str:
+    """Return the valid key that most resembles the misspelt last key of `location`, or ""."""
+    section = _section_at(model, location[:-1])
+    return next(iter(difflib.get_close_matches(str(location[-1]), section.model_fields if section else (), n=1)), "")
 
 
-def _sentence(kind: str, place: Place, message: str, model: type[BaseModel], above: str) -> str:
-    if not place and kind == _CHECKED:
+def _format_error(kind: str, location: Place, message: str, model: type[BaseModel], parent_key: str) -> str:
+    """Return the message for one validation error, with the key's path and a description of what is expected."""
+    if not location and kind == _CHECKED:
         return f"{message.removeprefix('Value error, ')}."
-    if not place:
-        return (
-            "it holds no keys: "
-            + f"at least {', '.join(name for name, one in model.model_fields.items() if one.is_required())} are needed."
-        )
-    *path, key = place
+    if not location:
+        return f"it has no keys: at least {', '.join(_required_keys(model))} are needed."
+    *path, key = location
     section = _section_at(model, path)
-    where = ".".join(map(str, [above, *path] if above else path)) or "the profile"
+    section_path = ".".join(map(str, [parent_key, *path] if parent_key else path)) or "the profile"
     if kind == _UNKNOWN and section:
-        if meant := _meant(place, model):
-            return (
-                f"{where} has no key {key!r}. Did you mean {meant!r}? What belongs there: {_meaning(section, meant)}."
-            )
-        higher = " It is a key of the top level." if key in model.model_fields and not above else ""
-        return f"{where} has no key {key!r}; it may have {', '.join(section.model_fields)}.{higher}"
+        if meant := _closest_key(location, model):
+            description = _key_description(section, meant)
+            return f"{section_path} has no key {key!r}. Did you mean {meant!r}? Expected: {description}."
+        hint = " That key belongs at the top level." if key in model.model_fields and not parent_key else ""
+        return f"{section_path} has no key {key!r}; it may have {', '.join(section.model_fields)}.{hint}"
     if kind == _MISSING and section:
-        return f"{where} lacks {key!r}: {_meaning(section, str(key))}."
-    whole = ".".join(map(str, [above, *place] if above else place)) or "the profile"
-    meaning = _meaning(section, str(key)) if section else ""
-    reason = _PLAINLY.get(kind, message.removeprefix("Value error, "))
-    if kind == "model_type" and (inner := _section_at(model, place)):
-        needed = [name for name, one in inner.model_fields.items() if one.is_required()] or [*inner.model_fields][:1]
-        reason = f"write it with keys, such as {{{', '.join(f'{name}: ...' for name in needed)}}}"
-    return f"{whole}: {reason[:1].lower()}{reason[1:]}{f'; what belongs there: {meaning}' if meaning else ''}."
+        return f"{section_path} lacks {key!r}: {_key_description(section, str(key))}."
+    key_path = ".".join(map(str, [parent_key, *location] if parent_key else location)) or "the profile"
+    description = _key_description(section, str(key)) if section else ""
+    reason = _PLAIN_MESSAGES.get(kind, message.removeprefix("Value error, "))
+    if kind == "model_type" and (inner := _section_at(model, location)):
+        needed = _required_keys(inner) or list(inner.model_fields)[:1]
+        example = ", ".join(f"{name}: ..." for name in needed)
+        reason = f"write it as a mapping, such as {{{example}}}"
+    expected = f"; expected: {description}" if description else ""
+    return f"{key_path}: {reason[:1].lower()}{reason[1:]}{expected}."
 
 
-def _meaning(section: type[BaseModel], key: str) -> str:
+def _required_keys(model: type[BaseModel]) -> list[str]:
+    return [name for name, field in model.model_fields.items() if field.is_required()]
+
+
+def _key_description(section: type[BaseModel], key: str) -> str:
+    """Return a key's description on one line, or "" if the section has no such key."""
     field = section.model_fields.get(key)
     return " ".join((field.description or "").split()) if field else ""
 
 
 def _section_at(model: type[BaseModel], path: Sequence[int | str]) -> type[BaseModel] | None:
-    """The model behind a path; names of entries in it are passed over."""
-    found: type[BaseModel] | None = model
+    """Return the model of the section at a key path. Entry names and list indexes in the path are skipped."""
+    section: type[BaseModel] | None = model
     for key in path:
-        field = found.model_fields.get(str(key)) if found else None
+        field = section.model_fields.get(str(key)) if section else None
         if field:
-            found = _model_in(field.annotation) or found
-    return found
+            section = _model_in(field.annotation) or section
+    return section
 
 
 def _model_in(annotation: Any) -> type[BaseModel] | None:
-    """The model that a field holds, also inside of dict, list and optional."""
+    """Return the model in a field's annotation, also inside a dict, list or optional, or None."""
     return section_of(annotation) or next(filter(None, map(_model_in, get_args(annotation))), None)

@@ -1,6 +1,6 @@
-"""The sections of a profile: only what exists is named, and every key does something.
+"""The schema of a profile.
 
-The sentence below a key is shown to a user who has left it out or misspelt it.
+The docstring below each key appears in the reference, and in the error message if the key is missing or invalid.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ from holdfast.profiles.values import Name, Namespace, SecretKey
 from holdfast.profiles.website import Web
 from holdfast.profiles.workload import Autoscaler, WorkloadSection
 
-# What follows @needs.<noun>. -> the store that it asks for.
+# The last part of a tag @needs.<noun>.<need> -> a phrase that describes the store that it requires.
 STORE_NEEDS = {
     "failover": "that fails over by itself",
-    "no_failover": "in the cluster that nothing fails over",
-    "all_promises": "of a kind that is written for all general features",
+    "no_failover": "in the cluster, without automatic failover",
+    "all_promises": "of a kind that supports all general features",
     "switchover": "whose primary can be asked to hand over",
     "leader": "with a leader, or with one for each partition",
     "no_leader": "in which every member takes writes",
@@ -33,12 +33,12 @@ STORE_NEEDS = {
     "external": "outside the cluster",
     "fail_over": "outside the cluster, whose `fail_over` may be run",
 }
-_ABSENT = {
+_SKIP_REASONS = {
     "external": "it is for a store outside the cluster",
     "fail_over": "it is for a store outside the cluster with the key `fail_over`",
-    "failover": "the profile names nothing that fails it over",
+    "failover": "the profile names no failover manager for it",
     "no_failover": "it is for a store without failover",
-    "all_promises": "its kind of store is not written for this promise",
+    "all_promises": "its kind of store does not support this promise",
     "copies": "it has no replica",
     "replication": "it has no replica",
     "leader": "it has no leader: every member takes writes",
@@ -52,35 +52,35 @@ _ABSENT = {
 
 
 class Times(Section):
-    """Constants of a platform, in seconds; those that the cluster reports are read there."""
+    """Timing constants of the cluster, in seconds. Where the cluster reports a value, that is used."""
 
     metrics_s: float = 15
-    """how often the use of processor and memory is measured"""
+    """the interval at which CPU and memory metrics are collected"""
     autoscaler_s: float = 15
     """the sync period of the HorizontalPodAutoscaler controller"""
     pod_ready_s: float = 20
-    """how long a new pod takes until it serves"""
+    """how long a new pod takes to become ready"""
     dns_ttl_s: float = 5
-    """how long names are remembered"""
+    """how long DNS responses are cached"""
 
 
 class LocationSection(Section):
-    """Where the system lives."""
+    """The cluster and namespace of the system under test."""
 
     namespace: Namespace
     """the namespace of the system"""
     context: str = ""
-    """the only context of the kubeconfig under which this platform is meant; empty: whichever is chosen"""
+    """the kubeconfig context that this profile is restricted to; empty: whichever is selected"""
     fingerprint: str = ""
     """the uid of the namespace kube-system; faults are refused on every other cluster when it is set"""
     fault_label: str = "holdfast.dev/faults=allowed"
-    """the label by which a namespace agrees to faults"""
+    """the label that a namespace must have before faults are injected there"""
     times: Times = Times()
-    """constants of the platform that enter the limits which are derived from settings"""
+    """timing constants of the cluster, used to derive limits from its settings"""
 
 
 class Account(Section):
-    """An account: its user, and the Secret with its credential, never the credential itself."""
+    """An account: a user name and a reference to the Secret with its password, never the password itself."""
 
     secret: SecretKey
     """<secret>/<key> of the password"""
@@ -94,11 +94,11 @@ class FaultProxy(Section):
     """HAProxy between services, which delays, drops or refuses their calls on command."""
 
     service: Name = "fault-proxy"
-    """the Service through which the others are called"""
+    """the proxy's Service"""
     control: int = Field(9999, ge=1, le=65535)
     """the port of its runtime API"""
     routes: dict[str, Annotated[int, Field(ge=1, le=65535)]] = Field(min_length=1)
-    """the name of each entry that is called through it -> the port at which it is called there"""
+    """each entry that is called through the proxy -> the proxy's port for it"""
 
 
 class Traces(Section):
@@ -109,18 +109,18 @@ class Traces(Section):
 
 
 class ContainerSizes(Section):
-    """What a single container may take at most, and what one gets that brings no sizes."""
+    """The expected maximum and default resources of a container, as in a LimitRange."""
 
     max: dict[str, str]
-    """the most that a container may ask for"""
+    """the maximum resources of a container"""
     default: dict[str, str]
-    """the limits of a container that names none"""
+    """the default limits"""
     default_request: dict[str, str]
-    """what is set aside for a container that names nothing"""
+    """the default requests"""
 
 
 class Configuration(Section):
-    """Every setting and secret that must be there, and the workloads whose pods must use each secret."""
+    """The ConfigMap and Secret keys that must exist, and the workloads that must use each secret."""
 
     settings: dict[Name, list[str]] = {}
     """ConfigMap -> its keys"""
@@ -130,7 +130,8 @@ class Configuration(Section):
     """Secret -> key -> the names of the workloads that must use it"""
 
 
-def _store_key(key: str) -> Any:
+def _store_field(key: str) -> Any:
+    """Return the pydantic field for a kind of store, such as `postgres`. Its plugin is loaded on first use."""
     section = Plugged.of(lambda: KINDS[key].section)
     return dict[str, section], Field({}, description=f"each {key} store by its name")  # type: ignore[valid-type]
 
@@ -138,62 +139,63 @@ def _store_key(key: str) -> Any:
 if TYPE_CHECKING:
     _Stores = Section
 else:
-    _Stores = with_keys("Stores", Section, {key: _store_key(key) for key in KINDS})
+    _Stores = with_keys("Stores", Section, {key: _store_field(key) for key in KINDS})
 
 
 class Profile(_Stores):
     """One platform under test."""
 
     promises: list[str]
-    """the folders below features/ that this platform must keep, such as [web]; []: only your own features"""
+    """the folders below features/ to run, such as [web]; []: only your own features"""
     cluster: LocationSection
-    """where the system lives"""
+    """the cluster and namespace of the system"""
     variables: dict[str, str] = {}
-    """environment variable -> its default; with this key, `${NAME}` in a value stands for that variable"""
+    """environment variable -> its default; with this key, `${NAME}` in a value is replaced by that variable"""
     workloads: dict[str, WorkloadSection] = {}
-    """what runs there, by the name that the features use"""
+    """the applications, each by the name that the features use"""
     web: dict[str, Web] = {}
     """each website by its name"""
     fault_proxy: FaultProxy | None = None
-    """what can disturb the calls between services"""
+    """a proxy that can inject faults into calls between services"""
     traces: Traces | None = None
     """the tracing backend"""
     quota: dict[str, int | str] = {}
-    """what the namespace may use altogether, as its ResourceQuota says it"""
+    """the expected limits of the namespace's ResourceQuota"""
     container_sizes: ContainerSizes | None = None
-    """what a single container may take"""
+    """the expected maximum and default resources of a container"""
     configuration: Configuration = Configuration()
-    """settings and secrets that must be there"""
+    """the ConfigMap and Secret keys that must exist"""
     limits: dict[str, ChangedLimit] = {}
-    """promise -> business limits that are others here, each with a reason"""
+    """promise id -> overrides of its limits, with a reason"""
     expected: dict[str, KnownDefect] = {}
-    """promise -> a known defect"""
+    """promise id -> a known defect"""
     observer: Source = Source()
-    """where the suite's own pods come from"""
+    """the image and settings of holdfast's own pods"""
     lacks: Lacks = Lacks()
-    """what may not be done here, each with the reason"""
+    """opt-outs: what holdfast must not do here, each with a reason"""
     allow: Allow = Allow()
-    """what is never done elsewhere, each with the reason"""
+    """opt-ins for what holdfast does not do by default, each with a reason"""
     stop_when: Annotated[dict[str, StopCondition], BeforeValidator(each_named)] = {}
-    """pages and Prometheus queries, each under a name, that end every fault of the run when they turn bad"""
+    """named health pages and Prometheus queries; if one turns unhealthy, the run reverts its faults and stops"""
     jobs: int = Field(default=2, ge=1)
     """how many scenarios may run at the same time: harmless ones, or those of profiles that share nothing"""
     shares_nothing: bool | None = None
-    """whether its faults may overlap with those of other profiles that say so; unset: if it has only stores"""
+    """whether its faults may overlap with those of other such profiles; unset: true if it has only stores"""
     most_per_second: float = Field(default=300, ge=0.1)
-    """the most requests or writes a second of one stream of traffic, at least 0.1; a low one makes scenarios long"""
+    """the maximum requests or writes per second of each traffic stream, at least 0.1; low values slow scenarios down"""
     most_journeys: int = Field(default=12000, ge=600)
-    """how often one scenario may do a journey that writes, at least 600; beyond that its result is not known"""
+    """how often a scenario may repeat a journey that writes, at least 600; beyond that its result is inconclusive"""
     own: dict[str, Any] = {}
-    """what only one system's promises need"""
+    """settings that are specific to the system named under `promises`"""
 
     @model_validator(mode="after")
-    def _allows_known_hosts(self) -> Profile:
-        hosts = sorted({one.name for one in self.outside.values()})
+    def _validate_allowed_hosts(self) -> Profile:
+        """Require every host under `allow` to be the host of an external store in this profile."""
+        hosts = sorted({store.name for store in self.outside.values()})
         for key in BY_HOST:
-            if strange := [host for host in getattr(self.allow, key) if host not in hosts]:
+            if unknown := [host for host in getattr(self.allow, key) if host not in hosts]:
                 known = ", ".join(hosts) or "none"
-                raise ValueError(f"allow.{key}: {strange[0]} is no store's `external.host`; the profile has {known}")
+                raise ValueError(f"allow.{key}: no store has the `external.host` {unknown[0]}; the profile has {known}")
         return self
 
     @property
@@ -204,85 +206,109 @@ class Profile(_Stores):
     @property
     def stores(self) -> Mapping[str, StoreSection]:
         """Every store by its name, of whatever kind."""
-        return {name: entry for key in KINDS for name, entry in getattr(self, key).items()}
+        stores: dict[str, StoreSection] = {}
+        for key in KINDS:
+            stores.update(getattr(self, key))
+        return stores
 
     @property
     def nouns(self) -> list[str]:
-        """What features may call a store here: "database", "cache", and the nouns of its own stores."""
+        """The generic names by which features may refer to a store: "database", "cache", and those of this profile's
+        stores.
+        """
         return nouns_of(key for key in KINDS if getattr(self, key))
 
     def promises_of_each(self, folder: str) -> bool:
-        """Whether the features in this folder run once for each entry of `section(folder)`."""
+        """Return whether the features in this folder run once for each matching store or website of the profile."""
         return folder in (*KINDS, "web", *self.nouns)
 
     @property
     def entries(self) -> Mapping[str, WorkloadSection]:
-        """Everything that has pods, by its name."""
+        """Every entry that has pods, by name: applications, stores in the cluster, and their companions, such as
+        Sentinels.
+        """
         stores = {name: entry for name, entry in self.stores.items() if entry.has_pods}
-        companions = {word: one for name, store in stores.items() for word, one in store.companions(name).items()}
+        companions: dict[str, WorkloadSection] = {}
+        for name, store in stores.items():
+            companions.update(store.companions(name))
         return {**self.workloads, **stores, **companions}
 
     def kind_of(self, name: str) -> str:
-        """The section that has the store of this name, or the store to which it is a companion; else empty."""
-        stores = ((key, *one) for key in KINDS for one in getattr(self, key).items())
-        return next((key for key, own, entry in stores if name == own or name in entry.companions(own)), "")
+        """Return the technology's key, such as "redis", for the name of a store or its companion, and otherwise ""."""
+        for key in KINDS:
+            for store_name, store in getattr(self, key).items():
+                if name == store_name or name in store.companions(store_name):
+                    return key
+        return ""
 
     def section(self, word: str) -> Mapping[str, Any]:
-        """The entries under a key, or all stores that features call by this noun."""
+        """Return the entries under the top-level key `word`. For a generic name such as "database", return those
+        stores.
+        """
         if word not in type(self).model_fields or word in self.nouns:
             return {name: entry for name, entry in self.stores.items() if entry.noun == word}
-        found: Mapping[str, Any] = getattr(self, word)
-        return found
+        entries: Mapping[str, Any] = getattr(self, word)
+        return entries
 
     def entry(self, name: str) -> WorkloadSection:
-        """An entry by its name; ValueError with the known names otherwise."""
-        if found := self.workloads.get(name) or self.entries.get(name) or self.stores.get(name):
-            return found
+        """Return the workload or store with this name. Raises ValueError, with the known names, if there is none."""
+        if entry := self.workloads.get(name) or self.entries.get(name) or self.stores.get(name):
+            return entry
         raise ValueError(f'the profile has no "{name}"; it has {", ".join([*self.entries, *self.outside])}')
 
     @property
     def autoscaler(self) -> Autoscaler:
-        """What was agreed about the workload that grows. ValueError when the profile names no autoscaler."""
-        serving = [self.entries[name] for site in self.web.values() for name in site.workloads]
-        found = [one.autoscaler for one in (*serving, *self.entries.values()) if one.autoscaler]
-        if not found:
-            raise ValueError("the profile names no autoscaler")
-        return found[0]
+        """The profile's first autoscaler, preferring that of a website. Raises ValueError if there is none."""
+        serving: list[WorkloadSection] = []
+        for site in self.web.values():
+            serving.extend(self.entries[name] for name in site.workloads)
+        for entry in (*serving, *self.entries.values()):
+            if entry.autoscaler:
+                return entry.autoscaler
+        raise ValueError("the profile names no autoscaler")
 
     @property
     def site(self) -> Web:
-        """The website that its customers use. ValueError when the profile names none."""
+        """The profile's first website. Raises ValueError if there is none."""
         if not self.web:
             raise ValueError("the profile names no website (section `web`)")
         return next(iter(self.web.values()))
 
     @property
     def title(self) -> str:
+        """The profile's display name: its feature folders, or else its namespace."""
         return " and ".join(self.promises) or self.cluster.namespace
 
     def lacking(self, need: str) -> str:
-        """Why a scenario tagged @needs.<need> cannot run here, as far as a profile can tell; empty when it can."""
+        """Return why this profile rules out a scenario tagged `@needs.<need>`, or "" if it does not."""
         if reason := str(getattr(self.lacks, need, "")):
             return f"not possible here: {reason}"
         section, _, part = need.partition(".")
-        if section not in ("workloads", *KINDS, "web", "fault_proxy", "traces", "own") and not (
-            section in self.nouns or (part in STORE_NEEDS and is_noun(section))
-        ):
+        is_key = section in ("workloads", *KINDS, "web", "fault_proxy", "traces", "own")
+        if not (is_key or section in self.nouns or (part in STORE_NEEDS and is_noun(section))):
             return ""
-        found: Any = self.section(section)
+        entries: Any = self.section(section)
         if section == "own":
-            return "" if found.get(part) else why_shut(self.promises, part)
-        if isinstance(found, dict):
-            if found and all(one in self.outside.values() for one in found.values()):
-                return self._lacking_outside(list(found.values()), part)
-            there = any(getattr(one, f"has_{part}", getattr(one, part or "name", True)) for one in found.values())
+            return "" if entries.get(part) else why_shut(self.promises, part)
+        if isinstance(entries, dict):
+            if entries and all(entry in self.outside.values() for entry in entries.values()):
+                return self._unmet_need_of_external(list(entries.values()), part)
+            is_met = any(_has_capability(entry, part) for entry in entries.values())
         else:
-            there = found is not None
-        return "" if there else _ABSENT.get(part, f"the profile names no {(part or section).replace('_', ' ')}")
+            is_met = entries is not None
+        return "" if is_met else _SKIP_REASONS.get(part, f"the profile names no {(part or section).replace('_', ' ')}")
 
-    def _lacking_outside(self, stores: Sequence[StoreSection], part: str) -> str:
-        having = [one for one in stores if getattr(one, f"has_{part}", getattr(one, part or "name", True))]
-        if not having:
-            keyed = part == "fail_over" or part in (stores[0].outside_keys or ())
-            return f"the profile names no `{part}` for it" if keyed else NO_PODS
-        return min(self.allow.why_no_fail_over(one.name) for one in having) if part == "fail_over" else ""
+    def _unmet_need_of_external(self, stores: Sequence[StoreSection], capability: str) -> str:
+        """Return why none of these external stores offers a capability such as "fail_over", or "" if one does."""
+        capable = [store for store in stores if _has_capability(store, capability)]
+        if not capable:
+            is_key = capability == "fail_over" or capability in (stores[0].outside_keys or ())
+            return f"the profile names no `{capability}` for it" if is_key else NO_PODS
+        if capability == "fail_over":
+            return min(self.allow.why_no_fail_over(store.name) for store in capable)  # "" if any is allowed
+        return ""
+
+
+def _has_capability(entry: object, capability: str) -> bool:
+    """Return whether an entry's attribute `has_<capability>` or `<capability>` is set. Without either, return True."""
+    return bool(getattr(entry, f"has_{capability}", getattr(entry, capability or "name", True)))

@@ -8,44 +8,49 @@ from __future__ import annotations
 import difflib
 from collections import Counter
 from collections.abc import Collection, Iterator
+from itertools import product
 from pathlib import Path
 from typing import Any
 
 from holdfast.base.paths import feature_dirs, shipped_dir
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 
-# Folders of features that are promised of each entry of a section. See also `Profile.promises_of_each`.
+# Feature folders that run once for each matching store or website. See also `Profile.promises_of_each`.
 GENERAL = (*KINDS, DATABASE, QUEUE, "web")
 
-_MOST_COMPARED = 1000  # names among which a similar one is looked for: each takes some microseconds per mistake
+_MAX_SUGGESTION_CANDIDATES = 1000  # each candidate costs a few microseconds per mistake
 
 
 def mistakes_in_names(body: Any) -> Iterator[str]:
-    """One sentence for each duplicate name, and for each that refers to nothing."""
-    places = [(name, (kind, name)) for kind in ("workloads", *KINDS) for name in words_at(body, kind)]
-    entries = dict[str, tuple[str, ...]](places)
-    for name, place in places:
-        keys = KINDS[place[0]].section.companion_keys if place[0] in KINDS else {}
-        entries |= {f"{name} {word}": (*place, key) for key, word in keys.items() if words_at(body, *place, key)}
-    named = [*(name for name, _ in places), *words_at(body, "web")]
-    yield from (f"{name} is the name of two entries." for name, times in Counter(named).items() if times > 1)
-    outside = {name for name, place in places if words_at(body, *place, "external")}
-    entries = {name: place for name, place in entries.items() if name not in outside}
-    of_pods = [*((*path, "reaches") for path in entries.values()), ("fault_proxy", "routes")]
-    for path in (*of_pods, *(("web", site, "workloads") for site in words_at(body, "web"))):
+    """Yield an error message for each duplicate name and each dangling reference in a raw profile."""
+    locations: list[tuple[str, tuple[str, str]]] = []
+    for kind in ("workloads", *KINDS):
+        locations.extend((name, (kind, name)) for name in words_at(body, kind))
+    entries = dict[str, tuple[str, ...]](locations)
+    for name, location in locations:
+        keys = KINDS[location[0]].section.companion_keys if location[0] in KINDS else {}
+        entries |= {
+            f"{name} {suffix}": (*location, key) for key, suffix in keys.items() if words_at(body, *location, key)
+        }
+    names = [*(name for name, _ in locations), *words_at(body, "web")]
+    yield from (f"{name} is the name of two entries." for name, times in Counter(names).items() if times > 1)
+    outside = {name for name, location in locations if words_at(body, *location, "external")}
+    entries = {name: location for name, location in entries.items() if name not in outside}
+    paths_needing_pods = [*((*path, "reaches") for path in entries.values()), ("fault_proxy", "routes")]
+    for path in (*paths_needing_pods, *(("web", site, "workloads") for site in words_at(body, "web"))):
         for name in sorted(outside.intersection(words_at(body, *path))):
             yield f"{'.'.join(path)}: {name} is outside the cluster, and only entries with pods belong here."
     known = [*entries, *outside]
     for path in entries.values():
         yield from unknown(body, (*path, "reaches"), known)
-    stores = [name for name, place in places if place[0] in KINDS]
+    stores = [name for name, location in locations if location[0] in KINDS]
     for site in words_at(body, "web"):
         yield from unknown(body, ("web", site, "workloads"), known)
         yield from unknown(body, ("web", site, "background", "workers"), words_at(body, "workloads"))
         yield from unknown(body, ("web", site, "uses"), stores, listed=True)
     yield from unknown(body, ("fault_proxy", "routes"), known)
     for kind in words_at(body, "promises"):
-        if not body.get(kind) and _is_a_teams_folder(kind):
+        if not body.get(kind) and _is_user_feature_folder(kind):
             continue
         if kind in (DATABASE, QUEUE) and not any(body.get(key) and _noun(key) == kind for key in KINDS):
             yield f"promises names {kind}, but the profile has none."
@@ -54,39 +59,46 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
     yield from _promised_without_features(body)
 
 
-def _is_a_teams_folder(name: str) -> bool:
-    """Whether it has features of their own, which may be older than the noun or the kind of store that is called so."""
-    later = name == QUEUE or (name in KINDS and KINDS[name].section.all_promises)
-    return later and _has_features({home / name for home in feature_dirs()} - _shipped_queue())
+def _is_user_feature_folder(name: str) -> bool:
+    """Return whether the user has a feature folder whose name holdfast has since taken for a kind of store.
+
+    Such a name under `promises` stays valid even if the profile has no store of that kind.
+    """
+    added_later = name == QUEUE or (name in KINDS and KINDS[name].section.all_promises)
+    return added_later and _has_features({root / name for root in feature_dirs()} - _shipped_queue_folder())
 
 
 def _noun(key: str) -> str:
+    """Return the generic name of a kind of store, such as "database" for "postgres"."""
     return KINDS[key].section.noun
 
 
 def nouns_in(body: Any) -> list[str]:
-    """The nouns of the stores that a profile's file has."""
+    """Return the generic names, such as "database", of the stores in a raw profile."""
     return [KINDS[key].section.noun for key in KINDS if words_at(body, key)]
 
 
 def _promised_without_features(body: Any) -> Iterator[str]:
-    """A store that is promised and that no scenario would judge must not leave a run green."""
+    """Yield an error for each store under `promises` that no feature tests, because a run would pass vacuously."""
     promised = words_at(body, "promises")
-    for key in (key for key in KINDS if words_at(body, key)):
+    for key in KINDS:
+        if not words_at(body, key):
+            continue
         noun = KINDS[key].section.noun
         folders = [folder for folder in promised if folder in (key, noun)]
         if not folders or (noun in (DATABASE, CACHE) and noun not in folders):
             continue
-        places = {home / folder for home in feature_dirs() for folder in folders}
-        skipped = set() if KINDS[key].section.all_promises else _shipped_queue()
-        if not _has_features(places - skipped):
+        paths = {root / folder for root, folder in product(feature_dirs(), folders)}
+        skipped = set() if KINDS[key].section.all_promises else _shipped_queue_folder()
+        if not _has_features(paths - skipped):
             yield (
-                f"promises names {folders[0]}, but there is no feature for a {noun}, so nothing would judge it. "
-                f"Write one in features/{folders[0]}/; `holdfast steps {noun}` lists its sentences."
+                f"promises names {folders[0]}, but there is no feature for a {noun}, so nothing would test it. "
+                f"Write one in features/{folders[0]}/; `holdfast steps {noun}` lists the available steps."
             )
 
 
-def _shipped_queue() -> set[Path]:
+def _shipped_queue_folder() -> set[Path]:
+    """Return a set that holds only holdfast's own folder of queue features."""
     return {shipped_dir() / "features" / QUEUE}
 
 
@@ -94,17 +106,24 @@ def _has_features(folders: Collection[Path]) -> bool:
     return any(any(folder.rglob("*.feature")) for folder in folders)
 
 
-def unknown(body: Any, place: tuple[str, ...], known: Collection[str], *, listed: bool = False) -> Iterator[str]:
-    """One sentence for each word in this place that is not known, with the one that it is close to."""
-    for word in words_at(body, *place):
-        if word not in known:
-            close = difflib.get_close_matches(word, known, n=1) if len(known) <= _MOST_COMPARED else []
-            others = f" The profile has {', '.join(known) or 'none'}." if listed else ""
-            yield f"{'.'.join(place)}: there is no {word!r}.{f' Did you mean {close[0]!r}?' if close else others}"
+def unknown(body: Any, path: tuple[str, ...], known: Collection[str], *, listed: bool = False) -> Iterator[str]:
+    """Yield an error for each name at a key path of the raw profile that is not `known`.
+
+    It suggests the closest name. If there is none and `listed` is true, it lists the known names.
+    """
+    for name in words_at(body, *path):
+        if name not in known:
+            close = difflib.get_close_matches(name, known, n=1) if len(known) <= _MAX_SUGGESTION_CANDIDATES else []
+            hint = ""
+            if close:
+                hint = f" Did you mean {close[0]!r}?"
+            elif listed:
+                hint = f" The profile has {', '.join(known) or 'none'}."
+            yield f"{'.'.join(path)}: there is no {name!r}.{hint}"
 
 
-def words_at(body: Any, *place: str) -> list[str]:
-    """The keys or items below these keys; none where something else stands."""
-    for key in place:
+def words_at(body: Any, *path: str) -> list[str]:
+    """Return the keys of the mapping, or the items of the list, at a key path in raw YAML. Otherwise return []."""
+    for key in path:
         body = body.get(key) if isinstance(body, dict) else None
     return list(map(str, body)) if isinstance(body, list | dict) else []

@@ -1,4 +1,4 @@
-"""The section `observer` of a profile: where the suite's own pods come from."""
+"""The section `observer` of a profile: the image and settings of holdfast's own pods."""
 
 from __future__ import annotations
 
@@ -14,22 +14,27 @@ PUBLIC_IMAGE = "docker.io/library/python:3.11"  # in all others; the slim one ha
 
 
 class Source(Section):
-    """holdfast's own pods: they probe from inside the cluster, and revert faults."""
+    """The image and settings of holdfast's own pods, which probe from inside the cluster and revert faults."""
 
     image: str = ""
-    """an image with Python 3.11 or later and libpq; empty: `python:3.11`, or what `holdfast up` has brought"""
+    """an image with Python 3.11 or later and libpq; empty: `python:3.11`, or the image that `holdfast up` loaded"""
     pull_secret: NameOrEmpty = ""
     """the image pull Secret in the namespace `holdfast`; empty: the registry is public"""
     user: int = Field(default=10001, ge=0)
     """the user and group id of these pods; 0: the cluster assigns them, which is the default on OpenShift"""
     load_per_pod: PositiveInt = 500
-    """requests a second that one pod makes at most; more load is split over several"""
+    """the maximum requests per second of one load pod; more load is split over several pods"""
 
     def opening(self) -> dict[str, list[dict[str, str]]]:
-        """The `imagePullSecrets` of a pod spec; empty without a Secret."""
+        """Return the `imagePullSecrets` field of a pod spec, or an empty dict if no Secret is set."""
         return {"imagePullSecrets": [{"name": self.pull_secret}]} if self.pull_secret else {}
 
     def security(self, *, volumes: bool = False) -> dict[str, Any]:
-        """A pod's securityContext for the Pod Security Standard `restricted`. `volumes`: it writes to one."""
-        keys = ("runAsUser", "runAsGroup", *(["fsGroup"] if volumes else [])) if self.user else ()
+        """Return a pod securityContext that meets the Pod Security Standard `restricted`.
+
+        Pass `volumes` if the pod writes to a volume, to set `fsGroup`.
+        """
+        keys = ["runAsUser", "runAsGroup"] if self.user else []
+        if self.user and volumes:
+            keys.append("fsGroup")
         return {"runAsNonRoot": True, **dict.fromkeys(keys, self.user), "seccompProfile": {"type": "RuntimeDefault"}}

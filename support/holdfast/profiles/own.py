@@ -20,15 +20,19 @@ class _Sections(Mapping[str, type[Section]]):
 
 
 def own_sections() -> Mapping[str, type[Section]]:
-    """System -> its section `own`. Only reading a value imports a system."""
+    """Return the schema of the profile key `own` for each system, by name. A system is imported on first access."""
     return _Sections()
 
 
-def why_shut(promises: Iterable[str], door: str) -> str:
-    """The skip reason of @needs.own.<door>, from the key's docstring: "whether <clause>", or a noun phrase."""
-    fields = (system.own.model_fields.get(door) for system in systems_in(promises))
-    meaning = next((" ".join(field.description.split()) for field in fields if field and field.description), "")
-    if not meaning:
-        return f"the profile names no {door.replace('_', ' ')}"
-    clause = meaning.removeprefix("whether ")
-    return f"{'needs' if clause == meaning else 'runs only where'} {clause} (profile key own.{door})"
+def why_shut(promises: Iterable[str], key: str) -> str:
+    """Return the skip reason for a scenario tagged `@needs.own.<key>` when the profile does not set that key.
+
+    It is built from the key's description, which is either "whether <clause>" or a noun phrase.
+    """
+    fields = (system.own.model_fields.get(key) for system in systems_in(promises))
+    description = next((" ".join(field.description.split()) for field in fields if field and field.description), "")
+    if not description:
+        return f"the profile names no {key.replace('_', ' ')}"
+    if description.startswith("whether "):
+        return f"runs only where {description.removeprefix('whether ')} (profile key own.{key})"
+    return f"needs {description} (profile key own.{key})"

@@ -1,4 +1,4 @@
-"""What all sections of a profile have in common."""
+"""The base class of all sections of a profile, and support for sections that plugins define."""
 
 from __future__ import annotations
 
@@ -19,56 +19,68 @@ class Section(BaseModel):
     )
 
     def __init_subclass__(cls, **options: Any) -> None:
-        """Spares `inspect` a search through all modules for each file whose docstrings pydantic reads."""
+        """Register the subclass's file with `inspect`, which would search all modules when pydantic reads its
+        docstrings.
+        """
         super().__init_subclass__(**options)
         if file := getattr(sys.modules.get(cls.__module__), "__file__", None):
             inspect.modulesbyfile.setdefault(file, cls.__module__)
 
     @field_validator("*", mode="before")
     @classmethod
-    def _a_switch_is_no_number(cls, given: Any, info: ValidationInfo) -> Any:
-        if any(isinstance(one, bool) for one in _values(given)):
+    def _reject_booleans_as_numbers(cls, value: Any, info: ValidationInfo) -> Any:
+        if any(isinstance(item, bool) for item in _values(value)):
             kind = cls.model_fields[info.field_name or ""].annotation
             if {int, float} & {kind, *get_args(kind)}:
-                raise ValueError("true or false is no number")
-        return given
+                raise ValueError("write a number, not true or false")
+        return value
 
     @field_validator("*")
     @classmethod
     def _no_amount_is_negative(cls, value: Any, info: ValidationInfo) -> Any:
-        free = Any in get_args(cls.model_fields[info.field_name or ""].annotation)  # such as the body of a request
-        if not free and any(isinstance(one, int | float) and one < 0 for one in _values(value)):
+        """Reject negative numbers, except in free-form values. A subclass may override this validator by name."""
+        is_free_form = Any in get_args(
+            cls.model_fields[info.field_name or ""].annotation
+        )  # such as the body of a request
+        if not is_free_form and any(isinstance(item, int | float) and item < 0 for item in _values(value)):
             raise ValueError("it cannot be negative")
         return value
 
 
 def with_keys(name: str, base: type[Section], keys: Mapping[str, Any]) -> Any:
-    """A subclass with these fields. It has no source, for whose docstrings pydantic would search the whole stack."""
-    made = create_model(name, __base__=base, __cls_kwargs__={"use_attribute_docstrings": False}, **keys)
-    made.model_config["use_attribute_docstrings"] = True  # for its subclasses
-    return made
+    """Create a subclass of `base` with the fields `keys`.
+
+    Attribute docstrings are off during creation: the class has no source, so pydantic would search the whole stack.
+    """
+    model = create_model(name, __base__=base, __cls_kwargs__={"use_attribute_docstrings": False}, **keys)
+    model.model_config["use_attribute_docstrings"] = True  # for its subclasses
+    return model
 
 
-def _values(given: Any) -> list[Any]:
-    return list(given.values()) if isinstance(given, dict) else given if isinstance(given, list) else [given]
+def _values(value: Any) -> list[Any]:
+    """Return the values of a dict, the items of a list, or a scalar as a list of one."""
+    if isinstance(value, dict):
+        return list(value.values())
+    return value if isinstance(value, list) else [value]
 
 
 class Plugged:
-    """Stands in a model for the section of a plugin, which is loaded only when a profile has that key."""
+    """A placeholder type for a plugin's section, so that the plugin is loaded only when a profile uses its key."""
 
     section: ClassVar[Callable[[], type[Section]]]
 
     @classmethod
     def of(cls, section: Callable[[], type[Section]]) -> Any:
-        """The annotation for such a key."""
+        """Return a type annotation that calls `section` to load the real schema when a value is validated."""
         return type("Plugged", (cls,), {"section": staticmethod(section)})
 
     @classmethod
     def __get_pydantic_core_schema__(cls, *_: object) -> core_schema.CoreSchema:
-        return core_schema.no_info_plain_validator_function(lambda given: cls.section().model_validate(given))
+        return core_schema.no_info_plain_validator_function(lambda value: cls.section().model_validate(value))
 
 
 def section_of(annotation: Any) -> type[BaseModel] | None:
+    """Return the pydantic model that an annotation stands for, loading a plugin's if necessary, or None."""
     if isinstance(annotation, type) and issubclass(annotation, Plugged):
         return annotation.section()
     return annotation if isinstance(annotation, type) and issubclass(annotation, BaseModel) else None

@@ -1,4 +1,4 @@
-"""The names of a website's actions as sentences, and the mistakes in how actions refer to each other."""
+"""Matches step texts to a website's actions, and validates the actions' names and references to each other."""
 
 from __future__ import annotations
 
@@ -16,16 +16,16 @@ from holdfast.profiles.actions import Action, placeholders
 BUILT_IN = ("id", "uuid", "prefix", "customer")
 AND = r"(?:, and |, | and )"
 
-_PIECE = re.compile(r'"\{(\w+)\}"|\{(\w+)\}|\((\w+)\)|(\w+(?:/\w+)+)|(.)', re.DOTALL)
+_NAME_TOKEN = re.compile(r'"\{(\w+)\}"|\{(\w+)\}|\((\w+)\)|(\w+(?:/\w+)+)|(.)', re.DOTALL)
 _QUOTED, _WORD = r'"[^"]*"', r'"[^"]*"|[^\s",]+'
 _SECRET = re.compile(r"secret:[a-z0-9{][\w.{}-]*/[\w.{}-]+|env:[A-Za-z_{][\w{}]*", re.ASCII)
 _KINDS, _OTHER_KIND = ("secret", "env"), re.compile(r"\{(\w+):[\w./-]+\}")
-_MOST_REQUESTS = 50  # of one action with all its steps
+_MAX_REQUESTS = 50  # of one action with all its steps
 
 
 @dataclass(frozen=True, slots=True)
 class Said:
-    """A sentence that names an action, and the values that it gives."""
+    """A phrase from a step, the name of the action that it matches, and the parameter values in it."""
 
     sentence: str
     name: str
@@ -34,150 +34,210 @@ class Said:
 
 @cache
 def parameters(name: str) -> tuple[str, ...]:
-    return tuple(one[1] or one[2] for one in _PIECE.finditer(name) if one[1] or one[2])
+    """Return the names of the `{parameters}` in an action's name."""
+    return tuple(token[1] or token[2] for token in _NAME_TOKEN.finditer(name) if token[1] or token[2])
 
 
-@cache  # that of `re` holds only 512
-def _compiled(name: str) -> re.Pattern[str]:
+@cache  # the cache in `re` holds only 512 patterns
+def _compiled_pattern(name: str) -> re.Pattern[str]:
+    """Compile an action's name into a regular expression with one group for each parameter."""
     return re.compile(pattern(name, "("))
 
 
 @cache
 def pattern(name: str, group: str = "(?:") -> str:
-    """The regular expression of a name: {word}, "{any text}", ring(s), a/an."""
+    """Translate an action's name into a regular expression. `group` opens the group of each parameter.
 
-    def piece(one: re.Match[str]) -> str:
-        if one[1] or one[2]:
-            return f"{group}{_QUOTED if one[1] else _WORD})"
-        return f"(?:{one[3]})?" if one[3] else f"(?:{one[4].replace('/', '|')})" if one[4] else re.escape(one[5])
+    A name may contain {word}, "{any text}", an optional ending as in ring(s), and alternatives as in a/an.
+    """
 
-    return _PIECE.sub(piece, name)
+    def translate_token(token: re.Match[str]) -> str:
+        quoted_parameter, word_parameter, optional, alternatives, literal = token.groups()
+        if quoted_parameter:
+            return f"{group}{_QUOTED})"
+        if word_parameter:
+            return f"{group}{_WORD})"
+        if optional:
+            return f"(?:{optional})?"
+        if alternatives:
+            return f"(?:{alternatives.replace('/', '|')})"
+        return re.escape(literal)
+
+    return _NAME_TOKEN.sub(translate_token, name)
 
 
 def value_of(word: str) -> Any:
-    """A word of a sentence or a cell of a table: a number, or else a text, always so in quotes."""
-    if exact.NUMBER.fullmatch(word) and "e" not in word.lower():  # 12e4567 is rather the name of a commit
+    """Parse a step's argument or a table cell as a number if it is one, and otherwise as text without its quotes."""
+    if exact.NUMBER.fullmatch(word) and "e" not in word.lower():  # 12e4567 is more likely a commit hash
         return exact.written(word)
     return word[1:-1] if re.fullmatch(_QUOTED, word) else word
 
 
-def said(sentence: str, names: Collection[str]) -> Said | None:
-    """The action that a sentence names; of several the one with the fewest parameters."""
-    if sentence in names:  # as another action refers to it: its values are passed on
-        return Said(sentence, sentence, {})
-    for name in sorted(names, key=lambda one: len(parameters(one))) if sentence else ():
-        if found := _compiled(name).fullmatch(sentence):
-            return Said(sentence, name, dict(zip(parameters(name), map(value_of, found.groups()), strict=True)))
+def said(phrase: str, names: Collection[str]) -> Said | None:
+    """Match a phrase against the action `names`, or return None. The name with the fewest parameters wins."""
+    if phrase in names:  # another action refers to it by its literal name, and passes its own values on
+        return Said(phrase, phrase, {})
+    if not phrase:
+        return None
+    for name in sorted(names, key=lambda candidate: len(parameters(candidate))):
+        if match := _compiled_pattern(name).fullmatch(phrase):
+            return Said(phrase, name, dict(zip(parameters(name), map(value_of, match.groups()), strict=True)))
     return None
 
 
-def all_said(sentence: str, names: Sequence[str]) -> list[Said]:
-    """The actions in "signs in, buys 1 ring and pays"; none unless all of it is understood."""
-    if whole := said(sentence, names):
-        return [whole]
-    for cut in re.finditer(AND, sentence):
-        if (first := said(sentence[: cut.start()], names)) and (rest := all_said(sentence[cut.end() :], names)):
+def all_said(phrase: str, names: Sequence[str]) -> list[Said]:
+    """Split a phrase such as "signs in, buys 1 ring and pays" into actions. Return [] unless every part matches."""
+    if single := said(phrase, names):
+        return [single]
+    for separator in re.finditer(AND, phrase):
+        first = said(phrase[: separator.start()], names)
+        if first and (rest := all_said(phrase[separator.end() :], names)):
             return [first, *rest]
     return []
 
 
 def within(actions: Mapping[str, Action], name: str) -> Iterator[Action]:
-    """An action and all its steps."""
+    """Yield the action `name` and, recursively, all actions in its `steps`."""
     yield actions[name]
-    for one in filter(None, (said(sentence, actions) for sentence in actions[name].steps)):
-        yield from within(actions, one.name)
+    for phrase in actions[name].steps:
+        if match := said(phrase, actions):
+            yield from within(actions, match.name)
 
 
 def sign_in_pages(actions: Mapping[str, Action]) -> list[str]:
-    """The sign-in form's paths: of the action that is marked so, else of the first with a secret in a form."""
-    named = [step for name, one in actions.items() if one.sign_in for step in within(actions, name) if step.form]
-    found = named or [one for one in actions.values() if one.form and one.signs_in and one.sign_in is None][:1]
-    targets = (getattr(one, one.verb) for one in found)
-    return [urlsplit(one).path.rstrip("/") for one in targets if "{" not in one.partition("?")[0]]
+    """Return the URL paths of the sign-in forms.
+
+    These come from the actions marked `sign_in`, or else from the first action that sends a secret in a form.
+    """
+    forms: list[Action] = []
+    for name, action in actions.items():
+        if action.sign_in:
+            forms.extend(step for step in within(actions, name) if step.form)
+    if not forms:
+        forms = [action for action in actions.values() if action.form and action.signs_in and action.sign_in is None][
+            :1
+        ]
+    targets = (getattr(action, action.verb) for action in forms)
+    return [urlsplit(target).path.rstrip("/") for target in targets if "{" not in target.partition("?")[0]]
 
 
 def with_raw_cookies(actions: Mapping[str, Action]) -> dict[str, Action]:
-    """A kept cookie stays encoded when some action sends it where nothing encodes it again."""
-    headers = [pair for one in actions.values() for pair in (*one.headers.items(), *one.then_send.items())]
-    texts = [one.text for one in actions.values()]
-    raw = set(placeholders([*texts, *(text for name, text in headers if name.lower() == "cookie")]))
+    """Return the actions with `raw` set on each extracted cookie that is later sent in a Cookie header or raw body.
 
-    def kept(action: Action) -> Action:
-        keep = {name: one.model_copy(update={"raw": True}) for name, one in action.keep.items() if one.cookie}
-        return action.model_copy(update={"keep": action.keep | {name: keep[name] for name in raw & keep.keys()}})
-
-    return {name: kept(one) if raw & one.keep.keys() else one for name, one in actions.items()}
+    Nothing would encode the value again there, so it must not be decoded.
+    """
+    sent_verbatim: set[str] = set()
+    for action in actions.values():
+        sent_verbatim.update(placeholders(action.text))
+        for header, value in (*action.headers.items(), *action.then_send.items()):
+            if header.lower() == "cookie":
+                sent_verbatim.update(placeholders(value))
+    updated = dict(actions)
+    for name, action in actions.items():
+        raw_cookies = {
+            key: source.model_copy(update={"raw": True})
+            for key, source in action.keep.items()
+            if source.cookie and key in sent_verbatim
+        }
+        if raw_cookies:
+            updated[name] = action.model_copy(update={"keep": action.keep | raw_cookies})
+    return updated
 
 
 def hint(word: str, known: Iterable[str]) -> str:
+    """Return " (did you mean ...?)" with the closest known word, or "" if none is close."""
     close = difflib.get_close_matches(word, list(known), n=1)
     return f" (did you mean {close[0]!r}?)" if close else ""
 
 
 def mistakes(actions: Mapping[str, Action], journey: Iterable[str]) -> list[str]:
-    """What cannot work, whatever the website answers."""
-    wanted = [("journey", one) for one in journey]
+    """Return error messages for the problems in a website's actions and journey that are visible without a request."""
+    references = [("journey", phrase) for phrase in journey]
     for name, action in actions.items():
-        wanted += [(repr(name), one) for one in (*action.steps, action.confirmed_by, action.undone_by) if one]
-    found = [
-        f"{who} names {one!r}, which is no action{hint(one, actions)}" for who, one in wanted if not said(one, actions)
-    ]
-    found += [f"{name!r} {why}" for name in actions for why in _in_name(name)]
-    if found or (found := [f"{name!r} {why}" for name in actions if (why := _endless(actions, [name]))][:1]):
-        return found
-    given = {one for name, action in actions.items() for one in (*parameters(name), *action.keep, *action.values)}
-    return [
-        f"{name!r} {why}" for name in actions for why in (*_in_values(actions[name], given), *_in_write(actions, name))
-    ]
+        references += [
+            (repr(name), phrase) for phrase in (*action.steps, action.confirmed_by, action.undone_by) if phrase
+        ]
+    errors: list[str] = []
+    for referrer, phrase in references:
+        if not said(phrase, actions):
+            errors.append(f"{referrer} names {phrase!r}, which is not an action{hint(phrase, actions)}")
+    for name in actions:
+        errors.extend(f"{name!r} {problem}" for problem in _name_errors(name))
+    if errors:
+        return errors
+    defined: set[str] = set()
+    for name, action in actions.items():
+        if problem := _nesting_error(actions, [name]):
+            return [f"{name!r} {problem}"]
+        defined.update(parameters(name), action.keep, action.values)
+    for name, action in actions.items():
+        errors.extend(
+            f"{name!r} {problem}"
+            for problem in (*_placeholder_errors(action, defined), *_confirmation_errors(actions, name))
+        )
+    return errors
 
 
-def _in_name(name: str) -> Iterator[str]:
-    named = parameters(name)
-    if name != " ".join(name.split()) or not re.match(r"[^\W\d]", name) or re.search("[{}]", _PIECE.sub(r"\5", name)):
-        yield "is no sentence: begin with a verb, put one space between words, and write a parameter as {word}"
-    if len(set(named)) < len(named) or any(
-        one in BUILT_IN or not re.fullmatch(r"[A-Za-z_]\w*", one, re.ASCII) for one in named
+def _name_errors(name: str) -> Iterator[str]:
+    """Yield what is wrong with the syntax or the parameters of an action's name."""
+    if (
+        name != " ".join(name.split())
+        or not re.match(r"[^\W\d]", name)
+        or re.search("[{}]", _NAME_TOKEN.sub(r"\5", name))
     ):
-        yield f"needs parameters of different names, in letters, and none called {', '.join(BUILT_IN)}"
+        yield "is not a valid name: begin with a verb, put one space between words, and write a parameter as {word}"
+    names = parameters(name)
+    has_invalid = any(word in BUILT_IN or not re.fullmatch(r"[A-Za-z_]\w*", word, re.ASCII) for word in names)
+    if len(set(names)) < len(names) or has_invalid:
+        yield f"needs unique parameter names of letters, digits and _, other than {', '.join(BUILT_IN)}"
 
 
-def _endless(actions: Mapping[str, Action], path: list[str], count: list[int] | None = None) -> str:
+def _nesting_error(actions: Mapping[str, Action], path: list[str], count: list[int] | None = None) -> str:
+    """Return an error if the `steps` of the last action in `path` form a cycle or are too many, and otherwise "".
+
+    `count` holds the number of steps visited so far, shared between recursive calls.
+    """
     count = count or [0]
-    for one in filter(None, (said(sentence, actions) for sentence in actions[path[-1]].steps)):
+    for match in filter(None, (said(phrase, actions) for phrase in actions[path[-1]].steps)):
         count[0] += 1
-        if one.name in path:
-            return f"has steps that go round in a circle: {' -> '.join([*path, one.name])}"
-        if count[0] > _MOST_REQUESTS:
-            return f"has more than {_MOST_REQUESTS} steps"
-        if why := _endless(actions, [*path, one.name], count):
-            return why
+        if match.name in path:
+            return f"has steps that form a cycle: {' -> '.join([*path, match.name])}"
+        if count[0] > _MAX_REQUESTS:
+            return f"has more than {_MAX_REQUESTS} steps"
+        if error := _nesting_error(actions, [*path, match.name], count):
+            return error
     return ""
 
 
-def _in_values(action: Action, given: set[str]) -> Iterator[str]:
-    for taken in sorted({*action.keep, *action.values} & set(BUILT_IN)):
-        yield f"sets {taken}, which is holdfast's own: choose another name, such as order_{taken}"
-    for kind in {
-        one for one in _OTHER_KIND.findall(repr(action.model_dump())) if hint(one.lower(), _KINDS) and one not in _KINDS
-    }:
-        yield f"has {{{kind}:...}}, which stands for nothing: write {{secret:<secret>/<key>}} or {{env:<VARIABLE>}}"
+def _placeholder_errors(action: Action, defined: set[str]) -> Iterator[str]:
+    """Yield an error for each reserved, malformed or undefined placeholder in an action."""
+    for reserved in sorted({*action.keep, *action.values} & set(BUILT_IN)):
+        yield f"sets {reserved}, which is reserved by holdfast: choose another name, such as order_{reserved}"
+    for kind in set(_OTHER_KIND.findall(repr(action.model_dump()))):
+        if kind not in _KINDS and hint(kind.lower(), _KINDS):
+            yield f"has the unknown placeholder {{{kind}:...}}: write {{secret:<secret>/<key>}} or {{env:<VARIABLE>}}"
     for name in dict.fromkeys(placeholders(action.model_dump())):
         if ":" in name and not _SECRET.fullmatch(name):  # never shown: it may be the password itself
             yield "has a secret in the wrong form: write {secret:<secret>/<key>} or {env:<VARIABLE>}"
-        elif ":" not in name and name not in given and name not in BUILT_IN:
-            close = hint(name, [*given, *BUILT_IN]) or (f" (a variable is {{env:{name}}})" if name.isupper() else "")
+        elif ":" not in name and name not in defined and name not in BUILT_IN:
+            advice = hint(name, [*defined, *BUILT_IN])
+            if not advice and name.isupper():
+                advice = f" (for an environment variable, write {{env:{name}}})"
             if isinstance(action.json, dict) and "query" in action.json and not action.graphql:
-                close += "; a GraphQL query goes under `graphql`, where its braces are its own"
-            yield f"uses {{{name}}}, which no action keeps, and no name or `values` gives{close}"
+                advice += "; a GraphQL query goes under `graphql`, where its braces are not placeholders"
+            yield f"uses {{{name}}}, which no action defines in its name, `keep` or `values`{advice}"
 
 
-def _in_write(actions: Mapping[str, Action], name: str) -> Iterator[str]:
+def _confirmation_errors(actions: Mapping[str, Action], name: str) -> Iterator[str]:
+    """Yield an error if an action's `confirmed_by` writes data itself, or could not identify the write."""
     if not (reading := said(actions[name].confirmed_by, actions)):
         return
     writes, reads = list(within(actions, name)), list(within(actions, reading.name))
-    kept = {one for action in writes for one in action.keep}
-    used = set(placeholders([reading.sentence, *(one.model_dump() for one in reads)]))
-    if any(one.creates for one in reads):
-        yield f"is confirmed by {reading.name!r}, which writes itself"
-    elif not kept & used and not {"id", "uuid"} & set(placeholders([one.model_dump() for one in writes])):
-        yield f"could not be told from other writes: send {{id}} in it, or keep a value that {reading.name!r} uses"
+    kept: set[str] = set()
+    for action in writes:
+        kept.update(action.keep)
+    used = set(placeholders([reading.sentence, *(action.model_dump() for action in reads)]))
+    if any(action.creates for action in reads):
+        yield f"is confirmed by {reading.name!r}, but that action writes data too"
+    elif not kept & used and not {"id", "uuid"} & set(placeholders([action.model_dump() for action in writes])):
+        yield f"writes nothing unique to read back: send {{id}} in it, or keep a value that {reading.name!r} uses"

@@ -13,16 +13,16 @@ from holdfast.profiles.values import SecretKeyOrEmpty
 
 _QUOTED = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#.*""")  # strings and comments of PromQL
 _BRACKETED = re.compile(r"\([^()\[\]{}]*\)|\[[^()\[\]{}]*\]|\{[^()\[\]{}]*\}")
-_FILTER = re.compile(r"([<>]=?|[=!]=)\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$")  # as the expression of an alert ends
+_TRAILING_COMPARISON = re.compile(r"([<>]=?|[=!]=)\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$")  # as the expression of an alert ends
 _HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [ -~]*", re.ASCII)
-_OTHER_WORDS = {"at_most": "above", "max": "above", "at_least": "below", "min": "below"}
+_MISTAKEN_KEYS = {"at_most": "above", "max": "above", "at_least": "below", "min": "below"}
 
 
-def each_named(given: Any) -> Any:
-    """Refuses a list of conditions, and a single one without its name."""
-    if not isinstance(given, dict) or isinstance(given.get("url"), str):
+def each_named(raw: Any) -> Any:
+    """Require `stop_when` to be a mapping of named conditions, and not a list or a single unnamed condition."""
+    if not isinstance(raw, dict) or isinstance(raw.get("url"), str):
         raise ValueError("put each condition under a name of your choice, such as {the start page: {url: ...}}")
-    return given
+    return raw
 
 
 class StopCondition(Section):
@@ -31,9 +31,9 @@ class StopCondition(Section):
     url: str
     """the page, or the base URL of Prometheus, as a pod reaches it; a name without a dot is a Service of the system"""
     status: int = Field(default=200, ge=200, le=499)
-    """the status of the page while it is healthy; redirects are not followed"""
+    """the page's status code while it is healthy; redirects are not followed"""
     contains: str = ""
-    """words that the page has while it is healthy"""
+    """text that the page contains while it is healthy"""
     query: str = ""
     """an instant query in PromQL, without a comparison at its end, such as sum(rate(http_errors_total[1m]))"""
     above: float | None = None
@@ -56,72 +56,77 @@ class StopCondition(Section):
     @field_validator("*")
     @classmethod
     def _no_amount_is_negative(cls, value: Any, info: Any) -> Any:
-        """In the place of the check of all sections: a bound may be."""
+        """Accept any value. This overrides the validator of `Section`, because a threshold may be negative."""
         del info
         return value
 
     @model_validator(mode="before")
     @classmethod
-    def _in_these_words(cls, given: Any) -> Any:
-        for word in (one for one in _OTHER_WORDS if isinstance(given, dict) and one in given):
-            raise ValueError(f"write `{_OTHER_WORDS[word]}` for `{word}`: the run stops beyond that number")
-        return given
+    def _reject_mistaken_keys(cls, raw: Any) -> Any:
+        """Reject keys such as `max` or `at_least`, and suggest `above` or `below`."""
+        for key, correct in _MISTAKEN_KEYS.items():
+            if isinstance(raw, dict) and key in raw:
+                raise ValueError(f"write `{correct}` instead of `{key}`: the run stops beyond that number")
+        return raw
 
     @field_validator("url")
     @classmethod
-    def _can_be_asked(cls, url: str) -> str:
+    def _validate_url(cls, url: str) -> str:
         parts = urlsplit(url := url.strip())
         if "@" in parts.netloc:
-            raise ValueError("a URL has no credentials; name `user` and `password`, or `token`")
+            raise ValueError("the URL must not contain credentials; set `user` and `password`, or `token`")
         if parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0:
-            raise ValueError("write a whole URL, such as http://prometheus.monitoring:9090")
+            raise ValueError("write a full URL, such as http://prometheus.monitoring:9090")
         if not re.fullmatch(r"[!-~]+", url):
-            raise ValueError("a URL has no spaces and only ASCII; write others in percent-encoding, such as %20")
+            raise ValueError("the URL has spaces or non-ASCII characters; write them in percent-encoding, such as %20")
         if parts.hostname == "localhost":
-            raise ValueError("it is asked from a pod, so localhost is not your machine; name its Service")
+            raise ValueError("the request comes from a pod, so localhost is not your machine; use the Service's name")
         return url
 
     @field_validator("above", "below", mode="before")
     @classmethod
-    def _is_a_plain_number(cls, given: Any) -> Any:
-        if isinstance(given, str) and not re.fullmatch(r"\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*", given):
+    def _validate_threshold(cls, raw: Any) -> Any:
+        if isinstance(raw, str) and not re.fullmatch(r"\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*", raw):
             raise ValueError("write a plain number in the unit of the query, such as 0.05 for a share of 5 %")
-        return given
+        return raw
 
     @field_validator("query")
     @classmethod
-    def _is_a_query(cls, query: str) -> str:
-        """What can be told without a parser; `profile check` asks Prometheus itself."""
+    def _validate_query(cls, query: str) -> str:
+        """Reject common PromQL mistakes that need no parser. `holdfast profile check` tests the query on
+        Prometheus.
+        """
         bare = _QUOTED.sub(" ", query)
-        if odd := re.search(r"[^\x00-\x7f]", bare):
-            raise ValueError(f"it has the character U+{ord(odd[0]):04X}; use plain quotes, spaces and signs")
+        if non_ascii := re.search(r"[^\x00-\x7f]", bare):
+            raise ValueError(f"it has the character U+{ord(non_ascii[0]):04X}; use plain quotes, spaces and signs")
         if "$" in bare or re.search(r"""=~?\s*["']\$\{?\w""", query):
             raise ValueError("it has a variable, such as Grafana's; write its value, or name it under `variables`")
         while (flat := _BRACKETED.sub(" _ ", bare)) != bare:
             bare = flat
         if re.search(r"""[()\[\]{}"'`]""", bare):
             raise ValueError("its brackets or quotes do not match; in YAML, put the whole query in single quotes")
-        if _FILTER.search(bare):
+        if _TRAILING_COMPARISON.search(bare):
             raise ValueError("a comparison leaves no result while it is false; put the number under `above` or `below`")
         return query.strip()
 
     @field_validator("headers", mode="before")
     @classmethod
-    def _are_headers(cls, given: Any) -> Any:
-        if not isinstance(given, dict):
-            return given
-        headers = {name: str(value) if type(value) is int else value for name, value in given.items()}
+    def _validate_headers(cls, raw: Any) -> Any:
+        if not isinstance(raw, dict):
+            return raw
+        headers = {name: str(value) if type(value) is int else value for name, value in raw.items()}
         if any(str(name).lower() == "authorization" for name in headers):
             raise ValueError("a credential belongs in a Secret; name it under `token` or `password`")
         if not all(_HEADER.fullmatch(f"{name}: {value}") for name, value in headers.items()):
-            raise ValueError("a header is a name without spaces, and one line of ASCII")
+            raise ValueError("a header needs a name without spaces, and one line of ASCII as its value")
         return headers
 
     @model_validator(mode="after")
-    def _is_one_kind(self) -> StopCondition:
+    def _check_page_or_query(self) -> StopCondition:
+        """Require the keys to describe either a page, or a query with valid thresholds."""
         bounded, parts = self.above is not None or self.below is not None, urlsplit(self.url)
         if bounded and not self.query:
-            raise ValueError("`above` and `below` are the bounds of a `query`, and there is none")
+            raise ValueError("`above` and `below` are the bounds of a `query`, but no query is set")
         if not self.query and "query" in self.model_fields_set:
             raise ValueError("`query` is empty; for a page, leave it out")
         if self.query and not bounded:
@@ -135,7 +140,8 @@ class StopCondition(Section):
         return self
 
     @model_validator(mode="after")
-    def _has_one_way_in(self) -> StopCondition:
+    def _check_auth_and_tls(self) -> StopCondition:
+        """Reject incomplete or contradictory authentication and TLS settings."""
         if bool(self.user) != bool(self.password) or (self.user and self.token):
             raise ValueError("name either `token`, or both `user` and `password`")
         if (self.authority or not self.verify) and urlsplit(self.url).scheme != "https":

@@ -1,4 +1,4 @@
-"""What a profile says of any store, and the kinds of stores that are installed."""
+"""The profile keys that all stores share, and the registry of installed kinds of stores."""
 
 from __future__ import annotations
 
@@ -15,24 +15,26 @@ from holdfast.profiles.workload import WorkloadSection
 Noun = str  # what features call a store, whatever its technology: one word, such as "queue"
 DATABASE, CACHE, QUEUE = "database", "cache", "queue"
 Rules = Mapping[str, Mapping[str, list[str]]]  # use -> verbs -> kinds, as in runner/rbac.yaml
-NO_PODS = "it runs outside the cluster, so it has no pods to ask or to stop"
-_OF_OUTSIDE = ("external", "fail_over", "back_within_s")
+NO_PODS = "it runs outside the cluster, so it has no pods to query or to stop"
+_EXTERNAL_KEYS = ("external", "fail_over", "back_within_s")
 
 
 class Server(WorkloadSection):
-    """The pods of a store, or of a companion that fails it over."""
+    """The pods of a store, or of a companion that manages its failover, such as Sentinel."""
 
-    # How a NetworkPolicy check greets its port: as PostgreSQL, as Redis, by HTTP, or with a mere connection.
+    # The protocol with which a NetworkPolicy check tests its port: PostgreSQL, Redis, HTTP, or a bare TCP connection.
     speaks: ClassVar[Literal["sql", "resp", "http", "tcp"]] = "http"
     by_pod: ClassVar[bool] = False  # whether clients connect to each pod, not to a Service
     keeps_data: ClassVar[bool] = False  # of a companion: whether its pods are guarded as the store's primary is
     spread: ClassVar[bool] = True  # whether its pods are expected on every node, so that none is moved for a fault
 
     @model_validator(mode="after")
-    def _is_verified_by_name(self) -> Server:
+    def _reject_tls_authority_for_pods(self) -> Server:
         tls = getattr(self, "tls", None)
         if self.has_pods and isinstance(tls, ClientTls) and tls.authority:
-            raise ValueError("tls.authority is for a store with `external`: pods are reached by their addresses")
+            raise ValueError(
+                "tls.authority is only for a store with `external`, because pods are reached by IP address"
+            )
         return self
 
     @property
@@ -46,7 +48,9 @@ class Server(WorkloadSection):
         return ""
 
     def labels_behind(self, service: str) -> Mapping[str, str]:
-        """The labels of the pods that this Service must select, where that depends on their role."""
+        """Return the role labels, such as that of the primary, that pods behind this Service must have. By default
+        none.
+        """
         del service
         return {}
 
@@ -56,47 +60,54 @@ class StoreSection(Server):
 
     noun: ClassVar[Noun] = DATABASE
     has_leader: ClassVar[bool] = True  # false where every member takes writes; true also for a leader per partition
-    # Whether the kind is written for all general features of its noun. One that is not gains no fault by an upgrade.
+    # Whether this kind supports all general features for its noun. If not, upgrading holdfast adds no faults for it.
     all_promises: ClassVar[bool] = False
     # Whether its members have been shown to form their cluster again after all were killed. If not: `recovered_by`.
     recovers_from_outage: ClassVar[bool] = False
-    companion_keys: ClassVar[Mapping[str, str]] = {}  # key of a nested Server -> what follows the store's name for it
-    # Its own keys that hold outside the cluster, too. None: this kind cannot be outside.
+    companion_keys: ClassVar[Mapping[str, str]] = {}  # key of a nested Server -> the suffix of its entry's name
+    # The keys of this kind that are also valid with `external`. None means that this kind cannot be external.
     outside_keys: ClassVar[Collection[str] | None] = None
 
     external: External | None = None
-    """its address, if it runs outside the cluster; it then has no key about pods or Services"""
+    """the store's address, if it runs outside the cluster; keys about pods and Services are then not allowed"""
     fail_over: list[str] = Field([], repr=False)
-    """with `external`: the command that makes its provider fail it over, as a list of arguments that no shell sees"""
+    """with `external`: the command that triggers the provider's failover, as a list of arguments; no shell is used"""
     back_within_s: float = Field(120, gt=0, le=600)
-    """with `fail_over`: the seconds for which writes may stop in that failover, at most 600"""
+    """with `fail_over`: for how many seconds writes may fail during that failover, at most 600"""
     recovered_by: str = ""
-    """what brings it back without a person after it has lost all members or its quorum, such as an operator; allows
-    those faults where automatic recovery has not been shown"""
+    """what recovers the store automatically after it has lost all members or its quorum, such as an operator; this
+    enables those faults for stores whose recovery holdfast has not verified"""
 
     @field_validator("fail_over", mode="before")
     @classmethod
-    def _is_a_command(cls, given: Any) -> Any:
-        """Never says what was given: an argument may be a secret."""
-        if not isinstance(given, list) or not given:
+    def _validate_fail_over_command(cls, value: Any) -> Any:
+        """Require a non-empty list of arguments. Errors never repeat the value, because an argument may be
+        a secret.
+        """
+        if not isinstance(value, list) or not value:
             raise ValueError("write a list, the program first: [aws, rds, failover-db-cluster, ...]")
-        words = [str(one) if type(one) is int else one for one in given]
-        if not all(isinstance(one, str) and "\0" not in one for one in words) or not words[0].strip():
-            raise ValueError("each argument is text, and the first names the program; put others in quotes")
-        return words
+        arguments = [str(argument) if type(argument) is int else argument for argument in value]
+        if (
+            not all(isinstance(argument, str) and "\0" not in argument for argument in arguments)
+            or not arguments[0].strip()
+        ):
+            raise ValueError("each argument must be a string, and the first names the program; quote other values")
+        return arguments
 
     @field_validator("external")
     @classmethod
-    def _has_a_port(cls, given: External | None) -> External | None:
-        if not isinstance(given, External) or given.port:
-            return given
-        return given.model_copy(update={"port": cls.model_fields["port"].default})
+    def _default_external_port(cls, value: External | None) -> External | None:
+        """Fill in this kind of store's default port if `external` has none."""
+        if not isinstance(value, External) or value.port:
+            return value
+        return value.model_copy(update={"port": cls.model_fields["port"].default})
 
     @model_validator(mode="after")
-    def _is_inside_or_outside(self) -> StoreSection:
+    def _check_external_keys(self) -> StoreSection:
+        """Reject keys about pods for an external store, and keys about external stores for one in the cluster."""
         fields = type(self).model_fields
-        named = [key for key, field in fields.items() if getattr(self, key) != field.default]
-        if "back_within_s" in named and not self.fail_over:
+        set_keys = [key for key, field in fields.items() if getattr(self, key) != field.default]
+        if "back_within_s" in set_keys and not self.fail_over:
             raise ValueError("back_within_s is the limit for `fail_over`: name that command, or leave it out")
         if self.has_pods:
             if self.fail_over:
@@ -104,12 +115,12 @@ class StoreSection(Server):
             return self
         if self.outside_keys is None:
             raise ValueError("this kind of store cannot be tested outside the cluster: leave out external")
-        if wrong := [key for key in named if key not in (*_OF_OUTSIDE, *self.outside_keys)]:
-            port = "; the port belongs into external" if "port" in wrong else ""
-            raise ValueError(f"with external it has one address and no pods: leave out {', '.join(wrong)}{port}")
-        places = (getattr(self, "password", ""), getattr(getattr(self, "account", None), "secret", ""))
-        if any(one.startswith("env:") for one in places):
-            raise ValueError("with external there is no container for env:<VARIABLE>: name <secret>/<key>")
+        if invalid := [key for key in set_keys if key not in (*_EXTERNAL_KEYS, *self.outside_keys)]:
+            hint = "; put the port under `external`" if "port" in invalid else ""
+            raise ValueError(f"an external store has one address and no pods: leave out {', '.join(invalid)}{hint}")
+        credentials = (getattr(self, "password", ""), getattr(getattr(self, "account", None), "secret", ""))
+        if any(credential.startswith("env:") for credential in credentials):
+            raise ValueError("an external store has no container to read env:<VARIABLE> from: use <secret>/<key>")
         return self
 
     @property
@@ -118,11 +129,12 @@ class StoreSection(Server):
 
     @property
     def names(self) -> list[str]:
+        """The names of the store's Kubernetes workloads. An external store has none."""
         return super().names if self.has_pods else []
 
     @property
     def name(self) -> str:
-        """That of its first object, or its host."""
+        """The name of the store's first workload, or the host of an external store."""
         return super().name if self.has_pods or not self.external else self.external.host
 
     @property
@@ -131,52 +143,61 @@ class StoreSection(Server):
 
     @property
     def no_failover(self) -> bool:
+        """Whether the store runs in the cluster without automatic failover."""
         return self.has_pods and not self.failover
 
     @property
     def copies(self) -> bool:
-        """Whether it has replicas."""
+        """Whether the store has replicas."""
         return self.least > 1
 
     @property
     def replication(self) -> bool:
-        """Whether it can be asked which member leads."""
+        """Whether the store has replicas or a failover manager, and so can report which member is the primary."""
         return self.copies or bool(self.failover)
 
     @property
     def unproven_recovery(self) -> str:
-        """What in this entry has not been shown to recover from a total outage. Empty if all of it has."""
+        """A phrase for the part of this setup that is not known to recover from a total outage, or "" if
+        all of it is.
+        """
         return "" if self.recovers_from_outage else "this kind of store"
 
     @property
     def failover(self) -> object:
-        """What replaces a lost primary, or whether a leaderless store outlives a member; false when nothing does."""
+        """A true value, such as the failover manager's settings, if the store survives the loss of a member
+        by itself.
+        """
         return self.least > 1
 
     @property
     def switchover(self) -> bool:
-        """Whether the primary can be asked to hand over."""
+        """Whether holdfast can request a planned switchover of the primary."""
         return False
 
     def companions(self, name: str) -> Mapping[str, WorkloadSection]:
-        """Further entries of the profile that belong to the store of this name."""
-        return {f"{name} {word}": one for key, word in self.companion_keys.items() if (one := getattr(self, key))}
+        """Return the workloads that belong to the store `name`, such as its Sentinels, by their entry names."""
+        return {
+            f"{name} {suffix}": companion
+            for key, suffix in self.companion_keys.items()
+            if (companion := getattr(self, key))
+        }
 
     def workspace_files(self) -> Sequence[str]:
-        """The files of the workspace that its keys name."""
+        """Return the paths of the workspace files that this entry refers to."""
         return ()
 
     def restored_in(self) -> Mapping[str, Sequence[str]]:
-        """The namespace in which its backup is restored -> the custom resources that are made there."""
+        """Return each namespace into which a backup is restored, with the custom resources that are created there."""
         return {}
 
     def rbac(self) -> list[Rules]:
-        """What a run needs in the store's namespace beyond the usual permissions."""
+        """Return the additional RBAC rules that a run needs in the store's namespace."""
         return []
 
 
 class SectionKind(Protocol):
-    """What profiles, tags and namespaces need of a kind of store. `holdfast.failover.store.Kind` is the whole."""
+    """The members of a store plugin that profiles need. `holdfast.failover.store.Kind` has them all."""
 
     title: str
     section: type[StoreSection]
@@ -189,15 +210,15 @@ KINDS: Plugins[SectionKind] = Plugins("holdfast.stores", "holdfast.stores.*.kind
 
 
 def nouns_of(kinds: Iterable[str]) -> list[Noun]:
-    """The nouns that features may use where these kinds of stores are in play. It imports these kinds."""
+    """Return "database", "cache" and the generic names of these kinds of stores. This imports their plugins."""
     return list(dict.fromkeys([DATABASE, CACHE, *(KINDS[key].section.noun for key in kinds)]))
 
 
 def is_noun(word: str) -> bool:
-    """Whether features call some installed kind of store so. It may import every kind."""
+    """Return whether a word is the generic name of a store, such as "queue". This may import every store plugin."""
     return word in (DATABASE, CACHE, QUEUE) or word in nouns_of(KINDS)
 
 
 def member_of(noun: Noun) -> str:
-    """What features call one member of such a store."""
+    """Return what features call one member of a store: "database", or for example "cache server"."""
     return noun if noun == DATABASE else f"{noun} server"

@@ -1,4 +1,4 @@
-"""A platform as general features speak of it: they know one database, cache or website, whatever its owner calls it."""
+"""Narrows a profile to one store or website, because the general features test one at a time."""
 
 from __future__ import annotations
 
@@ -7,11 +7,12 @@ from holdfast.profiles.stores import KINDS
 
 
 def about(profile: Profile, entry: str) -> Profile:
-    """The platform with this entry alone, under the name that the features have for it; whole for any other name.
+    """Return the profile narrowed to the store or website named `entry`, or unchanged for any other name.
 
-    A website is the only one then, and keeps its name and everything around it, which serves it.
+    A store becomes the only entry, under its generic name, such as "database". A website becomes the only website, and
+    keeps its name and all workloads and stores.
     """
     if store := profile.stores.get(entry):
-        nothing: dict[str, object] = {key: {} for key in ("workloads", *KINDS, "web")}
-        return profile.model_copy(update=nothing | {profile.kind_of(entry): {store.noun: store}})
+        empty_sections: dict[str, object] = {key: {} for key in ("workloads", *KINDS, "web")}
+        return profile.model_copy(update=empty_sections | {profile.kind_of(entry): {store.noun: store}})
     return profile.model_copy(update={"web": {entry: profile.web[entry]}}) if entry in profile.web else profile

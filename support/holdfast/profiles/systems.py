@@ -1,4 +1,4 @@
-"""The seam for systems: an application with features, steps and a profile section of its own."""
+"""The plugin interface for systems: applications that bring their own features, steps and profile section."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ Words = Mapping[str, Mapping[str, object] | Iterable[str]]
 
 @dataclass(frozen=True, slots=True)
 class System:
-    """What an entry point of the group `holdfast.systems` names. A profile selects it under `promises`.
+    """A system plugin, as registered in the entry point group `holdfast.systems`. A profile selects it in `promises`.
 
     A field that allows `str` may be "module:name", imported on first use: loading a profile needs only `own`.
     """
 
     name: str  # that of the entry point, and of its folder of features
     own: type[Section] = Section  # the schema of the profile key `own`
-    installation: Callable[..., Any] | str | None = None  # makes its Installation of a World; None: the generic one
+    installation: Callable[..., Any] | str | None = None  # builds its Installation from a World; None: the generic one
     words: Words | str = field(default_factory=dict)
     former_words: Mapping[str, Mapping[str, str]] | str = field(default_factory=dict)  # type -> old word -> today's
     victims: Sequence[Any] | str = ()  # each a Victim
@@ -38,10 +38,10 @@ SYSTEMS: Plugins[System] = Plugins("holdfast.systems", "holdfast_examples.*.bind
 
 
 def resolved(value: T | str) -> T:
-    """The value of a field of System, imported if it is a reference."""
+    """Return the value, or import and return the object if the value is a "module:name" string."""
     return cast(T, resolve_name(value)) if isinstance(value, str) else value
 
 
 def systems_in(folders: Iterable[str]) -> list[System]:
-    """The systems among these folders of features, such as the `promises` of a profile. Imports no other."""
+    """Return the system plugins that these feature folders are named after. Other plugins are not imported."""
     return [SYSTEMS[folder] for folder in dict.fromkeys(folders) if folder in SYSTEMS]

@@ -1,4 +1,4 @@
-"""What a profile says of TLS to a store."""
+"""The key `tls` of a store."""
 
 from __future__ import annotations
 
@@ -11,25 +11,29 @@ from holdfast.profiles.values import SecretKeyOrEmpty
 
 
 class ClientTls(Section):
-    """TLS to a store; `true` where it wants no client certificate. Only `authority` has the server verified."""
+    """TLS for a store. Write `true` if it needs no client certificate. The server is verified only with
+    `authority`.
+    """
 
     certificate: SecretKeyOrEmpty = ""
     """<secret>/<key> of the client certificate, such as cache-tls/tls.crt"""
     key: SecretKeyOrEmpty = ""
     """<secret>/<key> of its private key"""
     authority: Literal["public"] | SecretKeyOrEmpty = ""
-    """with `external`: <secret>/<key> of the CA certificates by which the server and its name are verified, or `public`
-    for the usual ones"""
+    """with `external`: <secret>/<key> of the CA certificates that verify the server and its name, or `public` for the
+    public CAs"""
 
     @model_validator(mode="after")
-    def _are_a_pair(self) -> ClientTls:
+    def _require_certificate_with_key(self) -> ClientTls:
         if bool(self.certificate) != bool(self.key):
             raise ValueError("name both certificate and key, or neither")
         return self
 
 
 def switched(given: Any) -> Any:
-    """For a section all of whose keys have defaults: `true` is an empty one, and `false` none."""
+    """Let a section be written as a boolean: turn `true` into {}, so that all defaults apply, and `false`
+    into None.
+    """
     if isinstance(given, bool | str) and (word := str(given).lower()) in ("true", "yes", "false", "no"):
         return {} if word in ("true", "yes") else None
     return given

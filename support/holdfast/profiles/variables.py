@@ -1,55 +1,70 @@
-"""`${NAME}` in the values of a profile that has the key `variables`. It is replaced after parsing, so it stays text."""
+"""Substitutes `${NAME}` in a profile that has the key `variables`. This happens after parsing, so values stay text."""
 
 from __future__ import annotations
 
 import os
 import re
+from functools import partial
 from typing import Any
 
 from holdfast.base.yaml_files import MEGABYTE, Place
 
-_USE = re.compile(r"\$(\$?)\{([^{}]*)\}")  # with a second $ it stands for itself
+_REFERENCE = re.compile(r"\$(\$?)\{([^{}]*)\}")  # a second $ escapes it
 
 
 def substituted(body: Any) -> tuple[Any, list[str]]:
-    """The body with the values of its variables, also under `variables`; and one sentence for each mistake."""
+    """Return a raw profile with its `${NAME}` references replaced, and a list of error messages.
+
+    In the result, the key `variables` holds the values that were used.
+    """
     if not isinstance(body, dict) or "variables" not in body:
         return body, []
     declared = body["variables"]
     if isinstance(declared, list):
         declared = dict.fromkeys(map(str, declared))
-    if not isinstance(declared, dict) or any(isinstance(one, dict | list) and one for one in declared.values()):
+    if not isinstance(declared, dict) or any(
+        isinstance(default, dict | list) and default for default in declared.values()
+    ):
         return body, ["variables: write names with their defaults, such as {NAMESPACE: staging}, or a list of names."]
-    found = [f"variables: {name!r} is no name of a variable." for name in declared if not name.isidentifier()]
-    values = {name: os.environ.get(name) or _default(one) for name, one in declared.items() if name.isidentifier()}
-    found += [f"variables: {name} is not set, and has no default." for name, value in values.items() if value is None]
+    errors = [f"variables: {name!r} is not a valid variable name." for name in declared if not name.isidentifier()]
+    values = {
+        name: os.environ.get(name) or _default_as_text(default)
+        for name, default in declared.items()
+        if name.isidentifier()
+    }
+    errors += [f"variables: {name} is not set, and has no default." for name, value in values.items() if value is None]
 
-    room = MEGABYTE  # letters that variables may bring
+    characters_left = MEGABYTE
 
-    def text(given: str, place: Place) -> str:
-        def value(use: re.Match[str]) -> str:
-            nonlocal room
-            if not use[1] and use[2] not in declared:
-                found.append(f"{'.'.join(place)}: {use[0]} is not among `variables`; for this text write ${use[0]}.")
-            known = values.get(use[2])
-            room -= len(known or "")
-            return use[0][1:] if use[1] else use[0] if known is None or room < 0 else known
+    def expand_reference(path: Place, reference: re.Match[str]) -> str:
+        """Return the replacement of one `${NAME}` at a key path, and record an error if it is not declared."""
+        nonlocal characters_left
+        text, is_escaped, name = reference[0], reference[1], reference[2]
+        if not is_escaped and name not in declared:
+            errors.append(f"{'.'.join(path)}: {text} is not among `variables`; for the literal text, write ${text}.")
+        value = values.get(name)
+        characters_left -= len(value or "")
+        if is_escaped:
+            return text[1:]
+        return text if value is None or characters_left < 0 else value
 
-        return _USE.sub(value, given)
+    def expand(node: Any, path: Place) -> Any:
+        """Return a copy of a YAML node with the variables in all its strings replaced."""
+        if isinstance(node, dict):
+            errors.extend(f"the key {key!r} has a variable; only values may." for key in node if _REFERENCE.search(key))
+            return {key: expand(child, (*path, key)) for key, child in node.items()}
+        if isinstance(node, list):
+            return [expand(child, path) for child in node]
+        return _REFERENCE.sub(partial(expand_reference, path), node) if isinstance(node, str) else node
 
-    def filled(part: Any, place: Place) -> Any:
-        if isinstance(part, dict):
-            found.extend(f"the key {key!r} has a variable; only values may." for key in part if _USE.search(key))
-            return {key: filled(one, (*place, key)) for key, one in part.items()}
-        if isinstance(part, list):
-            return [filled(one, place) for one in part]
-        return text(part, place) if isinstance(part, str) else part
-
-    whole = filled(body | {"variables": {}}, ()) | {"variables": values}
-    return whole, found if room >= 0 else ["with its variables written out it passes the limit of 1 MB."]
+    expanded = expand(body | {"variables": {}}, ()) | {"variables": values}
+    if characters_left < 0:
+        return expanded, ["with its variables substituted, it exceeds the limit of 1 MB."]
+    return expanded, errors
 
 
-def _default(given: Any) -> str | None:
-    if given is None or isinstance(given, dict | list):
+def _default_as_text(default: Any) -> str | None:
+    """Return a variable's default as text, or None if it has none."""
+    if default is None or isinstance(default, dict | list):
         return None
-    return str(given).lower() if isinstance(given, bool) else str(given)
+    return str(default).lower() if isinstance(default, bool) else str(default)

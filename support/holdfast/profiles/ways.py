@@ -1,4 +1,4 @@
-"""The ways by which applications reach a store's primary, as a profile names them."""
+"""The key `writes_to`: the endpoints through which applications reach a store's primary."""
 
 from __future__ import annotations
 
@@ -19,11 +19,13 @@ _ADDRESS = re.compile(r"[a-z0-9][a-z0-9.-]*(:\d{1,5})?")
 
 @dataclass(frozen=True, slots=True)
 class Way:
-    """One way in. Without a port, `name` is no host but whom clients ask for the primary, such as "Sentinels"."""
+    """An endpoint for writes. Without a port, `name` is what clients query to find the primary, such as
+    "Sentinels".
+    """
 
     name: str  # a Service, or <pod>.<Service>, or several of these with commas between them
     port: int = 0
-    word: str = field(default="", compare=False)  # as the profile says it
+    word: str = field(default="", compare=False)  # as written in the profile
 
     @property
     def is_host_list(self) -> bool:
@@ -39,61 +41,68 @@ class Way:
 
     @property
     def title(self) -> str:
-        """What results call the writes on it."""
+        """The endpoint's label in results, such as "through the Service db"."""
         if not self.port:
             return f"asking the {self.name}"
         if self.is_host_list:
             return f"through the host list {self.word or self.name}"
-        return f"through {'the name' if '.' in self.name else 'the Service'} {self.word or self.name}"
+        noun = "the name" if "." in self.name else "the Service"
+        return f"through {noun} {self.word or self.name}"
 
 
 class WaysSection(StoreSection):
-    """A store that may have several ways in. Its `Store.write` starts a writer on each: see `stores.writers`."""
+    """A store that may have several endpoints. Its `Store.write` starts a writer for each."""
 
-    asked: ClassVar[Sequence[str]] = ()  # whom clients can ask for the primary, each with a capital letter
+    asked: ClassVar[Sequence[str]] = ()  # capitalised keywords for what clients can query to find the primary
     accepts_host_lists: ClassVar[bool] = False
 
     writes_to: str | list[str] = ""
-    """every way by which applications write, each of which is measured: a Service, also a pooler's or a proxy's, as
+    """the endpoints that applications write to, each of which is measured: a Service (also of a pooler or proxy) as
     `<name>` or `<name>:<port>`, or <pod>.<Service>; empty: the first `service`"""
 
     @field_validator("writes_to", mode="before")
     @classmethod
-    def _are_distinct_words(cls, named: object) -> object:
-        entries = named if isinstance(named, list) else []
-        if wrong := [json.dumps(one, default=str) for one in entries if not (one and isinstance(one, str))]:
-            raise ValueError(f"each entry must be the name of a way in: correct or remove {', '.join(wrong)}")
-        if twice := [word for word, times in Counter(entries).items() if times > 1]:
-            raise ValueError(f"name each way once: {', '.join(twice)}")
-        return named
+    def _require_distinct_endpoints(cls, value: object) -> object:
+        entries = value if isinstance(value, list) else []
+        if invalid := [json.dumps(entry, default=str) for entry in entries if not (entry and isinstance(entry, str))]:
+            raise ValueError(f"each entry must be the name of an endpoint: correct or remove {', '.join(invalid)}")
+        if duplicates := [endpoint for endpoint, times in Counter(entries).items() if times > 1]:
+            raise ValueError(f"name each endpoint once: {', '.join(duplicates)}")
+        return value
 
     @field_validator("writes_to")
     @classmethod
-    def _are_ways(cls, named: str | list[str]) -> str | list[str]:
-        words = list(filter(None, [named] if isinstance(named, str) else named))
-        for word in (one for one in words if one not in cls.asked):
-            if cls.accepts_host_lists and "," in word:
-                _check_host_list(word)
-            elif not _is_address(word):
+    def _validate_endpoints(cls, value: str | list[str]) -> str | list[str]:
+        """Check the syntax and number of the endpoints in `writes_to`. Return a single endpoint as a string."""
+        endpoints = list(filter(None, [value] if isinstance(value, str) else value))
+        for endpoint in endpoints:
+            if endpoint in cls.asked:
+                continue
+            if cls.accepts_host_lists and "," in endpoint:
+                _check_host_list(endpoint)
+            elif not _is_address(endpoint):
                 forms = ", ".join(["<Service>", "<Service>:<port>", "<pod>.<Service>", *cls.asked])
-                raise ValueError(f'"{word}" is no way in: write one of {forms}')
-        if len(words) > MOST_WAYS:
-            raise ValueError(f"name at most {MOST_WAYS} ways in: those that applications use")
-        return words if len(words) > 1 else "".join(words)
+                raise ValueError(f'"{endpoint}" is not a valid endpoint: write one of {forms}')
+        if len(endpoints) > MOST_WAYS:
+            raise ValueError(f"name at most {MOST_WAYS} endpoints: those that applications use")
+        return endpoints if len(endpoints) > 1 else "".join(endpoints)
 
     @property
     def usual_way(self) -> str:
-        """The only way where `writes_to` names none; empty when there is none."""
+        """The endpoint that is used if `writes_to` is not set: the first Service, or "" if there is none."""
         return next(iter(self.services), "")
 
     @property
     def ways(self) -> list[Way]:
-        """All that are measured."""
-        named = self.writes_to or self.usual_way
-        return list(dict.fromkeys(map(self.way, filter(None, [named] if isinstance(named, str) else named))))
+        """All endpoints whose downtime is measured."""
+        configured = self.writes_to or self.usual_way
+        names = [configured] if isinstance(configured, str) else configured
+        return list(dict.fromkeys(self.way(name) for name in names if name))
 
     def way(self, word: str) -> Way:
-        """What a word of `writes_to` means. A Service has the port that `service` gives it, or else the members'."""
+        """Parse `word`, one item of `writes_to`. A missing port is taken from the key `service`, or else
+        from `port`.
+        """
         if word in self.asked:
             return Way(word, 0, word)
         if "," in word:
@@ -101,11 +110,13 @@ class WaysSection(StoreSection):
             return Way(",".join(host.name for host in hosts), hosts[0].port, word)
         name, _, port = word.partition(":")
         ports = self.services.get(name, frozenset({self.port}))
-        return Way(name, int(port or (self.port if self.port in ports else min(ports))), word)
+        default_port = self.port if self.port in ports else min(ports)
+        return Way(name, int(port or default_port), word)
 
 
-def _is_address(word: str) -> bool:
-    return bool(_ADDRESS.fullmatch(word)) and 0 < int(word.partition(":")[2] or 1) <= 65535
+def _is_address(text: str) -> bool:
+    """Return whether the text is a host name with an optional, valid port."""
+    return bool(_ADDRESS.fullmatch(text)) and 0 < int(text.partition(":")[2] or 1) <= 65535
 
 
 def _check_host_list(host_list: str) -> None:

@@ -1,11 +1,11 @@
-"""The section `web` of a profile: a website as its customers reach it, and what they have confirmed there."""
+"""The section `web` of a profile: how customers reach a website, and what they do there."""
 
 from __future__ import annotations
 
 import contextlib
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -19,100 +19,107 @@ from holdfast.profiles.background import Background
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
 
-_WRITES = "writes something"
-_DONE = (200, 201, 202, 204)  # statuses that acknowledge a write
+_WRITE_ACTION = "writes something"
+_SUCCESS_STATUSES = (200, 201, 202, 204)  # statuses that acknowledge a write
 
 
 class Write(Section):
-    """How a customer has something confirmed, and how it is found again. `{id}` stands for a new name each time."""
+    """A request that creates a record, and how to read it back. `{id}` is replaced by a new unique id each time."""
 
     method: str = Field(default="POST", pattern=r"^[A-Z]+$")
-    """how it is sent"""
+    """the HTTP method"""
     path: str = Field(pattern=r"^/")
-    """where it is sent, such as /notes"""
+    """the path of the request, such as /notes"""
     body: dict[str, Any] = {}
-    """what is sent, as JSON, such as {text: "{id}"}"""
+    """the JSON request body, such as {text: "{id}"}"""
     id: str = ""
-    """where the answer names what was confirmed, such as order.id; empty: it is called as it was sent, {id}"""
+    """the field of the response with the server's id for the record, such as order.id; empty: the {id} that was sent"""
     read: str = Field(pattern=r"^/")
-    """the page that shows it again, such as /notes/{id}, or a list of everything, such as /notes"""
+    """the page that shows the record, such as /notes/{id}, or that lists all records, such as /notes"""
     remove: str = Field(default="", pattern=r"^(/.*)?$")
-    """the page at which DELETE removes it when the test is over, such as /notes/{id}; empty: it stays"""
+    """the path at which DELETE removes the record after the test, such as /notes/{id}; empty: it is not removed"""
 
     @model_validator(mode="after")
-    def _can_be_known_again(self) -> Write:
+    def _require_id(self) -> Write:
+        """Require an id by which each written record can be found again."""
         if not self.id and "{id}" not in f"{self.path} {self.body}":
-            raise ValueError("nothing that is written could be known again: put {id} into path or body, or say id")
+            raise ValueError("written records could not be identified: put {id} into `path` or `body`, or set `id`")
         if self.id and "{id}" not in self.read:
-            raise ValueError("read must have {id} in it where the website gives the names")
+            raise ValueError("`read` must contain {id} when the website assigns the ids")
         return self
 
     @property
     def actions(self) -> dict[str, Action]:
-        """The actions of which this is the short form."""
+        """The write, read and delete actions that this shorthand expands to."""
 
-        def templated(text: str, name: str = "id") -> str:
-            """Only {id} stands for something here."""
-            return f"{{{name}}}".join(one.replace("{", "{brace}") for one in text.split("{id}"))
+        def to_template(text: str, name: str = "id") -> str:
+            """Rename the placeholder `{id}` to `name`, and escape all other braces."""
+            return f"{{{name}}}".join(part.replace("{", "{brace}") for part in text.split("{id}"))
 
-        def at(verb: str, path: str) -> dict[str, Any]:
-            """A name that the website has given is not escaped: it may have slashes."""
-            page = {"values": {"page": templated(path, "given")}, verb: "{page}"}
-            return page if self.id else {verb: templated(path)}
+        def request_for(verb: str, path: str) -> dict[str, Any]:
+            """Return the action keys that request a record. A server-assigned id may have slashes, so it is not
+            escaped.
+            """
+            page = {"values": {"page": to_template(path, "given")}, verb: "{page}"}
+            return page if self.id else {verb: to_template(path)}
 
-        write: dict[str, Any] = {"post": templated(self.path), "method": self.method, "expect": {"status": [*_DONE]}}
+        write: dict[str, Any] = {
+            "post": to_template(self.path),
+            "method": self.method,
+            "expect": {"status": [*_SUCCESS_STATUSES]},
+        }
         write |= {
-            "text": templated(exact.dumps(json.loads(json.dumps(self.body, default=str)))),
+            "text": to_template(exact.dumps(json.loads(json.dumps(self.body, default=str)))),
             "values": {"brace": "{"},
         }
         write |= {"headers": {"Content-Type": "application/json"}, "confirmed_by": "finds it again"}
         if self.id:
             keys = (json.dumps(key).replace("{", r"\u007b") for key in self.id.split("."))
             write["keep"] = {"given": "$" + "".join(f"[{key}]" for key in keys)}
-        found = {_WRITES: write, "finds it again": at("get", self.read) | {"expect": {"status": 200}}}
+        actions = {_WRITE_ACTION: write, "finds it again": request_for("get", self.read) | {"expect": {"status": 200}}}
         if self.remove:
-            write["undone_by"], found["removes it"] = "removes it", at("delete", self.remove)
-        return {name: Action.model_validate(one) for name, one in found.items()}
+            write["undone_by"], actions["removes it"] = "removes it", request_for("delete", self.remove)
+        return {name: Action.model_validate(fields) for name, fields in actions.items()}
 
 
 class Journey(Section):
-    """What a typical customer does in the shipped promises; each a sentence of an action, or a list of them."""
+    """The actions of a typical customer, which the shipped scenarios use as traffic. Each key takes one or a list."""
 
     first: Sentences = []
-    """what is done once, such as: signs in"""
+    """actions to perform once at the start, such as `signs in`"""
     again: Sentences = Field(min_length=1)
-    """what is done again and again while something is broken, such as: buys 1 ring"""
+    """actions to repeat throughout a fault, such as `buys 1 ring`"""
 
 
 class Web(Section):
     """A website as its customers reach it."""
 
     url: str = Field(pattern=r"^https?://[^/]+$")
-    """its public address without a path, such as http://www.example.org; a name without a dot is a Service"""
+    """its public URL without a path, such as http://www.example.org; a host name without a dot is a Service"""
     address: str = ""
-    """the address behind that name, such as a load balancer; empty: a node with a ready ingress controller pod"""
+    """the address to connect to for that URL, such as a load balancer; empty: a node with a ready ingress controller"""
     from_outside: bool | str = False
-    """true: also ask for the page from the machine that runs holdfast, through a load balancer; or the URL for that"""
+    """true: also request the page from the machine that runs holdfast, through a load balancer; or the URL for that"""
     entrance: NameOrEmpty = "projectcontour"
     """the namespace of the ingress controller, if it listens on host ports"""
     page: str = Field(default="/", pattern=r"^/")
-    """the page that customers look at, such as /start"""
+    """the path of the page to request, such as /start"""
     contains: str = ""
-    """words that this page has when it is the right one"""
+    """text that the page must contain"""
     status: int = Field(default=200, ge=200, le=499)
-    """the status with which that page is answered, such as 401 for an API"""
+    """the expected status code of that page, such as 401 for an API"""
     authority: str = ""
     """a private certificate authority that its customers trust: <Secret or ConfigMap>/<key>, such as site-tls/ca.crt"""
     verify: bool | None = None
     """whether actions verify the certificates of all hosts; by default only the website's, if `authority` is named"""
     write: Write | None = None
-    """the short form of a journey of one write without sign-in"""
+    """a shorthand for a journey with a single write and no sign-in"""
     actions: dict[str, Action] = {}
-    """what its customers do, each by the words that a feature has for it, such as `buys {pieces} ring(s)`"""
+    """what customers can do, each named as it is written in a step, such as `buys {pieces} ring(s)`"""
     journey: Journey | None = None
-    """which of these actions are the traffic of the shipped promises about confirmed things and about its stores"""
+    """the actions that the shipped scenarios use as traffic, to test for lost writes and store failures"""
     background: Background | None = None
-    """the jobs that it accepts, and the workers that do them"""
+    """its background jobs and their workers"""
     uses: list[str] = []
     """the names of the databases, caches and queues of this profile that it depends on"""
     workloads: list[str] = []
@@ -120,12 +127,12 @@ class Web(Section):
 
     @field_validator("url", mode="before")
     @classmethod
-    def _as_a_browser_shows_it(cls, url: object) -> object:
+    def _strip_trailing_slash(cls, url: object) -> object:
         return url.removesuffix("/") if isinstance(url, str) else url
 
     @field_validator("url")
     @classmethod
-    def _has_a_host(cls, url: str) -> str:
+    def _validate_host_and_port(cls, url: str) -> str:
         parts = urlsplit(url)  # raises ValueError for brackets that do not match, and so does a port that is no number
         if parts.port == 0 or not parts.hostname:
             raise ValueError("write a host and, if need be, a port, such as https://www.example.org:8443")
@@ -133,84 +140,89 @@ class Web(Section):
 
     @field_validator("from_outside", mode="before")
     @classmethod
-    def _is_a_switch_or_url(cls, value: object) -> object:
+    def _parse_from_outside(cls, value: object) -> object:
+        """Parse `from_outside` as a boolean, or as a base URL that is reachable from outside the cluster."""
         if isinstance(value, bool | str):
             with contextlib.suppress(ValidationError):
                 return TypeAdapter(bool).validate_python(value)
         if not (isinstance(value, str) and re.fullmatch(r"https?://[^/@?#\s]+/?", value)):
             raise ValueError("write true, or a URL without a path and a password, such as https://www.example.org")
-        url = cls._has_a_host(value.removesuffix("/"))
+        url = cls._validate_host_and_port(value.removesuffix("/"))
         name = urlsplit(url).hostname or ""
         if not ("." in name or name == "localhost" or hosts.is_address(name)):
             raise ValueError(f"{name} has no dot, so it is a Service, which only pods reach: write the public URL")
         return url
 
     @model_validator(mode="after")
-    def _is_reached_from_outside(self) -> Web:
+    def _require_public_url(self) -> Web:
+        """Reject `from_outside: true` if the website's URL is a cluster-internal Service."""
         if self.from_outside is True and self.service:
             raise ValueError("url is a Service, which only pods reach: give from_outside the website's public URL")
         return self
 
-    _cookies_fit = field_validator("actions")(sentences.with_raw_cookies)
+    _mark_raw_cookies = field_validator("actions")(sentences.with_raw_cookies)
 
     @field_validator("authority")
     @classmethod
-    def _is_a_place(cls, place: str) -> str:
-        if place and not re.fullmatch(r"[a-z0-9][a-z0-9.-]*/[\w.-]+", place, re.ASCII):
+    def _validate_authority(cls, reference: str) -> str:
+        """Require the certificate authority to be given as `<Secret or ConfigMap>/<key>`."""
+        if reference and not re.fullmatch(r"[a-z0-9][a-z0-9.-]*/[\w.-]+", reference, re.ASCII):
             raise ValueError("write <Secret or ConfigMap>/<key>, such as site-tls/ca.crt, not a file or a certificate")
-        return place
+        return reference
 
     @model_validator(mode="after")
-    def _authority_is_used(self) -> Web:
+    def _require_https_for_authority(self) -> Web:
         if self.authority and not self.https_address:
             raise ValueError("authority is named, but url does not begin with https://")
         return self
 
     @model_validator(mode="after")
-    def _actions_fit(self) -> Web:
+    def _validate_actions(self) -> Web:
         if self.write and self.journey:
             raise ValueError("write is the short form of a journey: keep one of the two")
-        if found := sentences.mistakes(
-            self.actions, [*self.journey.first, *self.journey.again] if self.journey else ()
-        ):
-            raise ValueError("; ".join(found))
-        if self.background and (found := self.background.mistakes(self.actions)):
-            raise ValueError("; ".join(found))
+        journey = [*self.journey.first, *self.journey.again] if self.journey else []
+        if errors := sentences.mistakes(self.actions, journey):
+            raise ValueError("; ".join(errors))
+        if self.background and (errors := self.background.mistakes(self.actions)):
+            raise ValueError("; ".join(errors))
         return self
 
     @property
     def usual(self) -> tuple[Mapping[str, Action], Journey] | None:
-        """The journey of the shipped promises with its actions, also where `write` stands for them."""
+        """The actions and the journey that the shipped scenarios use, from `journey` or `write`. None if neither is
+        set.
+        """
         if self.write:
-            return self.write.actions, Journey(again=[_WRITES])
+            return self.write.actions, Journey(again=[_WRITE_ACTION])
         return (self.actions, self.journey) if self.journey else None
 
     @property
     def has_write(self) -> bool:
-        """Whether that journey has something confirmed."""
-        if not (usual := self.usual):
+        """Whether the journey repeats a write that can be read back."""
+        if not (default := self.usual):
             return False
-        named = filter(None, (sentences.said(one, usual[0]) for one in usual[1].again))
-        return any(action.confirmed_by for one in named for action in sentences.within(usual[0], one.name))
+        actions, journey = default
+        return any(action.confirmed_by for action in _actions_in(journey.again, actions))
 
     @property
     def has_sign_in(self) -> bool:
         """Whether its journey has an action that is marked as the sign-in."""
-        told = (*self.journey.first, *self.journey.again) if self.journey else ()
-        named = filter(None, (sentences.said(one, self.actions) for one in told))
-        return any(action.sign_in for one in named for action in sentences.within(self.actions, one.name))
+        phrases = (*self.journey.first, *self.journey.again) if self.journey else ()
+        return any(action.sign_in for action in _actions_in(phrases, self.actions))
 
     @property
     def has_job(self) -> bool:
+        """Whether the profile names an action that starts a background job."""
         return bool(self.background and self.background.job)
 
     @property
     def https_address(self) -> bool:
+        """Whether the website's URL uses HTTPS."""
         return self.scheme == "https"
 
     @property
     def hostname(self) -> str:
-        """The name without its port, as certificates and Ingresses have it."""
+        """The URL's host name without the port, as in certificates and Ingresses."""
         return urlsplit(self.url).hostname or ""
 
     @property
@@ -219,12 +231,12 @@ class Web(Section):
 
     @property
     def host(self) -> str:
-        """The name by which customers ask for it."""
+        """The URL's host, including the port if it has one."""
         return self.url.partition("://")[2]
 
     @property
     def service(self) -> str:
-        """The Service that clients call, as a name without a dot is one; empty where they use the Ingress."""
+        """The Service that the URL names if its host has no dot, and otherwise ""."""
         name = self.host.partition(":")[0]
         return "" if "." in name or self.is_address else name
 
@@ -234,9 +246,18 @@ class Web(Section):
         return hosts.is_address(self.hostname)
 
     def seen_from_outside(self) -> tuple[str, Web]:
-        """Where the machine that runs holdfast connects, and this website under the name by which it asks."""
+        """Return the base URL to connect to from outside the cluster, and the website whose host name to request."""
         if isinstance(self.from_outside, bool):
             return f"{self.scheme}://{hosts.bracketed(self.address) or self.host}", self
-        there = self.model_copy(update={"url": self.from_outside})
-        nameless = (there.is_address or there.hostname == "localhost") and not self.service
-        return there.url, self.model_copy(update={"url": f"{there.scheme}://{self.host}"}) if nameless else there
+        public = self.model_copy(update={"url": self.from_outside})
+        if (public.is_address or public.hostname == "localhost") and not self.service:
+            # An IP address or a forwarded port: the ingress still routes by the website's own host name.
+            return public.url, self.model_copy(update={"url": f"{public.scheme}://{self.host}"})
+        return public.url, public
+
+
+def _actions_in(phrases: Iterable[str], actions: Mapping[str, Action]) -> Iterator[Action]:
+    """Yield the actions that a journey's phrases refer to, including their nested steps."""
+    for phrase in phrases:
+        if match := sentences.said(phrase, actions):
+            yield from sentences.within(actions, match.name)

@@ -1,4 +1,4 @@
-"""A workload as a profile describes it: what every application, database and cache has."""
+"""The profile keys that all workloads share, whether they are applications or stores."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from holdfast.profiles.values import Name, NameOrEmpty, Quantity
 
 
 class Autoscaler(Section):
-    """What was agreed about growth."""
+    """The expected settings of a workload's HorizontalPodAutoscaler."""
 
     name: Name
-    """the HorizontalPodAutoscaler"""
+    """the name of the HorizontalPodAutoscaler"""
     min: int = Field(ge=1)
     """the autoscaler's minReplicas"""
     max: int = Field(ge=1)
@@ -25,14 +25,14 @@ class Autoscaler(Section):
     cpu_percent: int
     """the target CPU utilization, in percent of a pod's request"""
     memory_average: Quantity = ""
-    """the target memory use of a pod, such as 280Mi; empty: it does not count"""
-    # On the node of the reference 45 to 92 with the customers beside them are needed for one pod more, from day
-    # to day. A load peak begins with a sixth and is made larger by what it costs, so this need not be exact.
+    """the target memory use of a pod, such as 280Mi; empty: no memory target"""
+    # The reference system needs 45 to 92, on top of its customers' traffic, depending on the day. This need not be
+    # exact: a load spike starts at a sixth of it, and is raised according to the resource use that it causes.
     peak_per_s: int = Field(72, ge=1)
-    """requests a second at which one pod more is needed, roughly"""
+    """roughly the requests per second at which one more pod is needed"""
 
     @model_validator(mode="after")
-    def _has_room(self) -> Autoscaler:
+    def _check_min_and_max(self) -> Autoscaler:
         if self.min > self.max:
             raise ValueError(f"min {self.min} is more than max {self.max}")
         return self
@@ -44,16 +44,16 @@ class Volume(Section):
     claim: Name
     """the name of the volumeClaimTemplate"""
     size: Quantity
-    """the size that was agreed, such as 1Gi"""
+    """the expected size, such as 1Gi"""
     path: str
-    """where it is mounted"""
+    """the mount path"""
 
 
 class AtLeast(Section):
-    """A number of pods that may be larger."""
+    """A minimum number of pods."""
 
     at_least: int = Field(ge=1)
-    """the smallest number"""
+    """the minimum number of pods"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,30 +67,30 @@ class Operated:
 
 
 class WorkloadSection(Section):
-    """Pods of one kind. Selector and container are those of the workload itself unless they are named here."""
+    """An application's or a store's pods. The selector and container are read from the cluster unless set here."""
 
     deployment: str | list[str] = ""
-    """the Deployment, or all that serve behind one Service, such as a canary and its stable one"""
+    """the Deployment, or a list of those behind one Service, such as a stable one and its canary"""
     statefulset: str | list[str] = ""
-    """the StatefulSet, or all that have its members"""
+    """the StatefulSet, or a list if the members are spread over several"""
     daemonset: NameOrEmpty = ""
     """the DaemonSet"""
     owner: str = Field("", pattern=r"^([A-Z]\w*/[a-z0-9][a-z0-9.-]*(,[a-z0-9][a-z0-9.-]*)*)?$")
     """<Kind>/<name> of any other owner of its ReplicaSets or pods, such as Rollout/site; several: <Kind>/<a>,<b>"""
     replicas: int | AtLeast = 1
-    """how many pods there must be in all, or {at_least: 2}; an autoscaler decides it within its own bounds"""
+    """the total number of pods, or {at_least: 2}; with `autoscaler`, its bounds apply instead"""
     autoscaler: Autoscaler | None = None
-    """what was agreed about growth"""
+    """the expected settings of its HorizontalPodAutoscaler"""
     selector: str = ""
     """the labels of the pods, as `kubectl get pods -l` takes them"""
     container: NameOrEmpty = ""
-    """the container that does the work; empty: the first one"""
+    """the main container; empty: kubectl's default container, or the one with `port`, or the first"""
     port: int = Field(0, ge=0, le=65535)
     """the port on which a pod listens"""
     service: str | list[str] = ""
-    """the Service or Services in front, each with its ports when they differ: `orders:80,8000`"""
+    """its Service or Services, each with its ports if they differ from `port`: `orders:80,8000`"""
     health: str = ""
-    """the page that a pod answers with 200 when it serves"""
+    """the path of a health page that returns 200 when the pod is ready"""
     health_port: int = Field(0, ge=0, le=65535)
     """the port of that page; 0: `port`"""
     grpc: int = Field(0, ge=0, le=65535)
@@ -98,88 +98,100 @@ class WorkloadSection(Section):
     volume: Volume | None = None
     """the volume of each pod"""
     reaches: list[str] | None = None
-    """the names of all entries that it may reach; everything else must be closed to it"""
+    """the names of all entries that it may connect to; connections to all others must be blocked"""
     stateless: str = ""
     """why an application's pods hold no data that must be kept, although a finding suggests it; not for stores"""
 
     @field_validator("stateless", mode="before")
     @classmethod
-    def _is_a_reason_of_an_application(cls, given: object) -> object:
-        if given and cls is not WorkloadSection:
+    def _validate_stateless(cls, value: object) -> object:
+        """Require `stateless` to be a real reason, and allow it only for applications."""
+        if value and cls is not WorkloadSection:
             raise ValueError("only an entry of `workloads` can be stateless; for a store, use `allow.data_loss`")
-        return values.consent(given)
+        return values.consent(value)
 
     @field_validator("deployment", "statefulset")
     @classmethod
-    def _are_names(cls, named: str | list[str]) -> str | list[str]:
-        names = list(dict.fromkeys(filter(None, map(values.name, [named] if isinstance(named, str) else named))))
+    def _validate_workload_names(cls, value: str | list[str]) -> str | list[str]:
+        """Validate and deduplicate the Kubernetes names. Return a single name as a string."""
+        items = [value] if isinstance(value, str) else value
+        names = list(dict.fromkeys(values.name(item) for item in items if item))
         return names if len(names) > 1 else "".join(names)
 
     @field_validator("health")
     @classmethod
-    def _as_kubernetes_takes_it(cls, page: str) -> str:
+    def _add_leading_slash(cls, page: str) -> str:
         return page and f"/{page.removeprefix('/')}"
 
     @field_validator("service")
     @classmethod
-    def _ports_are_numbers(cls, named: str | list[str]) -> str | list[str]:
-        for one in [named] if isinstance(named, str) else named:
-            service, colon, ports = one.partition(":")
+    def _validate_service_ports(cls, value: str | list[str]) -> str | list[str]:
+        """Require each Service to be written as `name` or `name:port,port`."""
+        for text in [value] if isinstance(value, str) else value:
+            service, colon, ports = text.partition(":")
             numbers = re.fullmatch(r"\d{1,5}(, ?\d{1,5})*", ports) and max(map(int, ports.split(","))) <= 65535
             if colon and not numbers:
-                raise ValueError("ports are numbers up to 65535")
+                raise ValueError("ports must be numbers up to 65535")
             values.name(service)
-        return named
+        return value
 
     @model_validator(mode="after")
-    def _can_be_found(self) -> WorkloadSection:
+    def _require_one_workload_kind(self) -> WorkloadSection:
+        """Require exactly one of `deployment`, `statefulset`, `daemonset` and `owner`, or an operator's resource."""
         if not self.has_pods:
             return self
         if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, self.owner, self.operated))) != 1:
             raise ValueError("name one of deployment, statefulset, daemonset, owner")
         if len(self.names) > 1 and (self.volume or self.autoscaler):
-            raise ValueError("volume and autoscaler are those of one workload; with several, leave them out")
+            raise ValueError("volume and autoscaler apply to a single workload; with several, leave them out")
         return self
 
     @property
     def has_pods(self) -> bool:
-        """False for a store outside the cluster."""
+        """Whether the entry runs in the cluster. It is False only for an external store."""
         return True
 
     @property
     def operated(self) -> Operated | None:
-        """The custom resource whose operator makes the pods, in the place of a workload."""
+        """The custom resource whose operator creates the pods directly, or None for an ordinary workload."""
         return None
 
     @property
     def names(self) -> list[str]:
-        """The names of all its objects."""
-        own = self.deployment or self.statefulset or self.daemonset or self.owner.partition("/")[2].split(",")
-        named = self.operated.name if self.operated else own
-        return [named] if isinstance(named, str) else named
+        """The names of the entry's Deployments, StatefulSets or other pod owners."""
+        if self.operated:
+            return [self.operated.name]
+        names = self.deployment or self.statefulset or self.daemonset or self.owner.partition("/")[2].split(",")
+        return [names] if isinstance(names, str) else names
 
     @property
     def name(self) -> str:
+        """The Kubernetes name of the entry's first workload."""
         return self.names[0]
 
     @property
     def kind(self) -> str:
-        if self.operated or self.owner:
-            return self.operated.kind if self.operated else self.owner.partition("/")[0]
-        return "Deployment" if self.deployment else "StatefulSet" if self.statefulset else "DaemonSet"
+        """The Kubernetes kind of the entry's workloads, such as "Deployment"."""
+        if self.operated:
+            return self.operated.kind
+        if self.owner:
+            return self.owner.partition("/")[0]
+        if self.deployment:
+            return "Deployment"
+        return "StatefulSet" if self.statefulset else "DaemonSet"
 
     @property
     def least(self) -> int:
-        """The smallest number of pods with which it is complete."""
+        """The minimum number of pods that the workload must have to be healthy."""
         if self.autoscaler:
             return self.autoscaler.min
         return self.replicas.at_least if isinstance(self.replicas, AtLeast) else self.replicas
 
     @property
     def services(self) -> Mapping[str, frozenset[int]]:
-        """The Services in front of it, each with the ports that it must publish."""
-        named = [self.service] if isinstance(self.service, str) else self.service
-        pairs = [text.partition(":") for text in named if text]
+        """The workload's Services by name, each with the ports that it must expose."""
+        texts = [self.service] if isinstance(self.service, str) else self.service
+        pairs = [text.partition(":") for text in texts if text]
         return {
             name: frozenset(map(int, ports.split(","))) if ports else frozenset({self.port}) for name, _, ports in pairs
         }

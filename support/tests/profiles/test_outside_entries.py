@@ -23,7 +23,7 @@ def loaded(folder: Path, top: Any = (), **entry: Any) -> Profile:
     return load_profile(written(folder, yaml.safe_dump(whole | dict(top))))
 
 
-def test_it_is_a_store_without_pods_on_the_port_of_its_kind(tmp_path: Path) -> None:
+def test_an_external_store_has_no_pods_and_a_default_port(tmp_path: Path) -> None:
     profile = loaded(tmp_path, external={"host": "Orders.Example.org"}, fail_over=["move", "--port", 5432])
     entry = profile.stores["orders"]
     assert (str(entry.external), entry.fail_over) == (f"{HOST}:5432", ["move", "--port", "5432"])
@@ -35,22 +35,22 @@ def test_it_is_a_store_without_pods_on_the_port_of_its_kind(tmp_path: Path) -> N
     ("entry", "told"),
     [
         ({"statefulset": "db", "replicas": 2}, "no pods: leave out statefulset, replicas"),
-        ({"port": 6432}, "the port belongs into external"),
+        ({"port": 6432}, "put the port under `external`"),
         ({"patroni": {}}, "leave out patroni"),
-        ({"external": HOST}, "write it with keys, such as {host: ...}"),
+        ({"external": HOST}, "write it as a mapping, such as {host: ...}"),
         ({"external": {"host": "postgres://app:hunter2@db"}}, "one DNS name or IP address"),
         ({"external": {"host": "one,two"}}, "one DNS name or IP address"),
-        ({"account": {"secret": "env:PASSWORD"}}, "no container for env:<VARIABLE>"),
+        ({"account": {"secret": "env:PASSWORD"}}, "no container to read env:<VARIABLE>"),
         ({"fail_over": "aws rds --token hunter2"}, "write a list"),
         ({"fail_over": []}, "write a list"),
-        ({"fail_over": ["aws", True]}, "put others in quotes"),
+        ({"fail_over": ["aws", True]}, "quote other values"),
         ({"fail_over": ["aws"], "back_within_s": 601}, "less than or equal to 600"),
         ({"back_within_s": 60}, "name that command"),
         ({"tls": {"authority": "system"}}, "<secret>/<key> of the CA certificates"),
         ({"external": None, "statefulset": "db", "fail_over": ["aws"]}, "fail_over is for a store with `external`"),
         ({"external": None, "statefulset": "db", "tls": {"authority": "public"}}, "reached by their addresses"),
     ],
-    ids=lambda one: one if isinstance(one, str) else "",
+    ids=lambda value: value if isinstance(value, str) else "",
 )
 def test_a_contradiction_in_the_entry(tmp_path: Path, entry: Any, told: str) -> None:
     with pytest.raises(Refusal) as refusal:
@@ -62,22 +62,22 @@ def test_a_contradiction_in_the_entry(tmp_path: Path, entry: Any, told: str) -> 
 @pytest.mark.parametrize(
     ("top", "told"),
     [
-        ({"allow": {"fail_over": WHY}}, "name its host"),
-        ({"allow": {"fail_over": {HOST: ""}}}, "name its host"),
+        ({"allow": {"fail_over": WHY}}, "opt-in for its host"),
+        ({"allow": {"fail_over": {HOST: ""}}}, "opt-in for its host"),
         ({"allow": {"test_data": {HOST: "no"}}}, "a reason in words"),
         ({"allow": {"test_data": {HOST: True}}}, "a reason in words"),
-        ({"allow": {"fail_over": {"orders": WHY}}}, f"orders is no store's `external.host`; the profile has {HOST}"),
+        ({"allow": {"fail_over": {"orders": WHY}}}, f"no store has the `external.host` orders; the profile has {HOST}"),
         ({"workloads": {"app": {"deployment": "app", "reaches": ["orders"]}}}, "orders is outside the cluster"),
     ],
-    ids=lambda one: one if isinstance(one, str) else "",
+    ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_a_contradiction_around_the_entry(tmp_path: Path, top: Any, told: str) -> None:
+def test_other_keys_that_contradict_an_external_store_are_rejected(tmp_path: Path, top: Any, told: str) -> None:
     with pytest.raises(Refusal) as refusal:
         loaded(tmp_path, top)
     assert told in str(refusal.value)
 
 
-def test_a_kind_must_say_that_it_can_be_outside() -> None:
+def test_a_kind_must_declare_support_for_external_stores() -> None:
     with pytest.raises(ValueError, match="cannot be tested outside the cluster"):
         StoreSection.model_validate({"external": {"host": HOST}})
 
@@ -85,18 +85,18 @@ def test_a_kind_must_say_that_it_can_be_outside() -> None:
 def test_what_needs_pods_is_skipped_with_the_reason(tmp_path: Path) -> None:
     lacking = loaded(tmp_path).lacking
     needs = ["postgres.failover", "postgres.no_failover", "postgres.replication", "postgres.pods", "database.failover"]
-    assert {lacking(one) for one in needs} == {NO_PODS}
+    assert {lacking(need) for need in needs} == {NO_PODS}
     assert lacking("postgres.external") == ""
     assert lacking("postgres.fail_over") == "the profile names no `fail_over` for it"
 
 
 @pytest.mark.parametrize(("key", "writes", "fails"), [("", 0, 0), ("test_data", 1, 0), ("fail_over", 1, 1)])
-def test_each_consent_allows_only_its_own(tmp_path: Path, key: str, writes: int, fails: int) -> None:
+def test_each_opt_in_allows_only_what_it_names(tmp_path: Path, key: str, writes: int, fails: int) -> None:
     profile = loaded(tmp_path, {"allow": {key: {HOST.upper(): WHY}}} if key else {}, fail_over=["move"])
     assert (not profile.allow.why_no_test_data(HOST), not profile.lacking("postgres.fail_over")) == (writes, fails)
     assert profile.allow.why_no_test_data("other.example.org")
 
 
-def test_a_store_that_is_only_asked_needs_no_right_to_break_anything(tmp_path: Path) -> None:
+def test_a_store_that_is_only_queried_needs_no_fault_permissions(tmp_path: Path) -> None:
     assert rbac.uses_promised(loaded(tmp_path)) == [rbac.ALWAYS]
     assert "faults" in rbac.uses_promised(loaded(tmp_path, fail_over=["move"]))

@@ -1,4 +1,4 @@
-"""`halt` needs no sound profile, and checking a profile needs no cluster."""
+"""`halt` works with an invalid profile, and validating a profile needs no cluster."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def test_halt_goes_to_each_cluster_that_may_be_meant(apis: Apis) -> None:
     assert halted(apis, SITE + "cluster: {context: production}") == ["production", "staging"]
 
 
-def test_the_option_counts_before_the_profile(apis: Apis) -> None:
+def test_the_context_option_overrides_the_profile(apis: Apis) -> None:
     assert halted(apis, SITE + "a: [", "--context", "production") == ["production"]
 
 
@@ -108,13 +108,13 @@ def test_a_file_is_checked_without_a_cluster(words: str, code: int, capfd: pytes
     Path("own.yaml").write_text(SITE.replace("  context: staging\n", ""))
     assert cli.main(words.split()) == code
     told = "".join(capfd.readouterr())
-    assert "own.yaml has no mistakes" in told
+    assert "own.yaml is valid" in told
     assert ("All sentences exist" if "--dry-run" in words else "not compared with a cluster") in told
     Path("own.yaml").write_text(SITE + "oven: 1")
     assert cli.main(words.split()) == ExitCode.USAGE
 
 
-def test_halt_outlives_any_error_in_loading_a_profile(apis: Apis, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_halt_survives_any_error_in_loading_a_profile(apis: Apis, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("holdfast.profiles.own_sections", mock.Mock(side_effect=SyntaxError))
     assert halted(apis, SITE) == ["staging"]
 
@@ -127,16 +127,16 @@ def test_halt_goes_on_when_one_cluster_refuses_it(
     Path("own.yaml").write_text(SITE + "cluster: {context: production}")
     assert cli.main(["--profile", "own.yaml", "halt"]) == ExitCode.MISSING_RIGHT
     told = capsys.readouterr()
-    assert "Faults may still be open in context staging" in told.err
-    assert "no fault is open in context production" in told.out
+    assert "Faults may still be active in context staging" in told.err
+    assert "no fault is active in context production" in told.out
 
 
 @pytest.mark.parametrize("words", [("profile", "check", "", "--offline"), ("discover", "-n", "..")])
-def test_what_is_no_name_is_refused(apis: Apis, words: tuple[str, ...]) -> None:
+def test_an_invalid_name_is_rejected(apis: Apis, words: tuple[str, ...]) -> None:
     assert cli.main(words) == ExitCode.USAGE
 
 
 def test_the_file_may_follow_an_option(apis: Apis, capsys: pytest.CaptureFixture[str]) -> None:
     Path("own.yaml").write_text(SITE)
     assert cli.main(["profile", "check", "--offline", "own.yaml"]) == ExitCode.OK
-    assert "own.yaml has no mistakes" in capsys.readouterr().out
+    assert "own.yaml is valid" in capsys.readouterr().out

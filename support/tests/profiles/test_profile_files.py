@@ -1,4 +1,4 @@
-"""A profile as people save and type it gives the same as a clean one, or a sentence that names the cause."""
+"""However people type and save a profile, it loads like a clean one or gets an error that names the cause."""
 
 from __future__ import annotations
 
@@ -49,15 +49,15 @@ def refused(content: str | bytes) -> str:
 
 
 @pytest.mark.parametrize("word", ['"no"', "no", "No.", "false", "'off'", "yes", "true", "0", "'0'", '" "', ""])
-def test_a_yes_or_a_no_is_no_reason(word: str) -> None:
+def test_yes_or_no_is_rejected_as_a_reason(word: str) -> None:
     keys = [f"{key}:\n    db.example.org" if key in BY_HOST else key for key in Allow.model_fields]
     places = [f"allow:\n  {key}: " for key in keys] + [f"lacks:\n  {key}: " for key in Lacks.model_fields]
-    assert [place for place in places if "takes a reason in words" not in refused(SITE + place + word)] == []
+    assert [place for place in places if "write a reason in words" not in refused(SITE + place + word)] == []
 
 
 @pytest.mark.parametrize("words", ["not allowed", "Forbidden", "No, this is production", "no data loss", "n/a"])
-def test_a_denial_switches_no_guard_off_but_says_why_something_is_lacking(words: str) -> None:
-    assert "takes a reason in words" in refused(f"{SITE}allow:\n  data_loss: {words}")
+def test_a_denial_is_rejected_under_allow_but_accepted_under_lacks(words: str) -> None:
+    assert "write a reason in words" in refused(f"{SITE}allow:\n  data_loss: {words}")
     assert loaded(f"{SITE}lacks:\n  exec: {words}").lacking("exec") == f"not possible here: {words}"
 
 
@@ -66,12 +66,12 @@ def test_a_placeholder_switches_no_guard_off(words: str) -> None:
     assert re.search("placeholder|it has a variable", refused(f'{SITE}allow: {{data_loss: "{words}"}}'))
 
 
-def test_a_day_that_the_calendar_lacks_is_named() -> None:
+def test_an_impossible_date_is_reported() -> None:
     assert "there is no day 2027-02-30" in refused(SITE + "expected: {WB-103: {reason: slow, until: 2027-02-30}}")
 
 
 @pytest.mark.parametrize("reason", ["No customers here.", "Data loss is acceptable.", "#4711", "テスト用", ""])
-def test_a_reason_is_taken(reason: str) -> None:
+def test_a_real_reason_is_accepted(reason: str) -> None:
     assert loaded(f'{SITE}allow: {{data_loss: "{reason}"}}').allow.data_loss == reason
 
 
@@ -136,7 +136,7 @@ def test_a_percentage_needs_no_space() -> None:
 def test_a_time_may_have_a_fraction_but_not_be_zero() -> None:
     limit = SITE + "limits: {WB-103: {1 second: %s, reason: slow}}"
     assert loaded(limit % "1.5 seconds").limits["WB-103"].words == {"1 second": "1.5 seconds"}
-    assert "is no time" in refused(limit % "0 seconds")
+    assert "is not a duration" in refused(limit % "0 seconds")
 
 
 @pytest.mark.parametrize("text", ["Sale \U0001f600", r"\ud83d\ude00"])
@@ -158,25 +158,25 @@ def test_json_may_escape_any_letter(text: str) -> None:
             for new in ("5", "five percent", "0,5 %", "500 %", "3 seconds")
         ),
         (SITE.replace("replicas: 2", "replicas: -1"), "replicas: it cannot be negative"),
-        (SITE.replace("replicas: 2", "replicas: true"), "replicas: true or false is no number"),
+        (SITE.replace("replicas: 2", "replicas: true"), "replicas: write a number, not true or false"),
         (SITE.replace("replicas: 2", "autoscaler: {name: a, min: 5, max: 2, cpu_percent: 50}"), "min 5 is more than"),
-        (SITE.replace("replicas: 2", "volume: {claim: a, size: 1 GB, path: /a}"), "no Kubernetes quantity"),
+        (SITE.replace("replicas: 2", "volume: {claim: a, size: 1 GB, path: /a}"), "not a Kubernetes quantity"),
         (SITE.replace("namespace: site", "namespace: a, times: {pod_ready_s: -5}"), "it cannot be negative"),
         (SITE.replace("namespace: site", "namespace: a, times: {pod_ready_s: inf}"), "finite number"),
         (SITE + "    contains: \u201cWelcome\u201d", "line 9 has curly quotes"),
         (SITE + "    contains:\u00a0Welcome\n", "line 9 has a no-break space"),
-        (SITE + "    contains: Sale: today\n", "line 9 has a colon inside of a value"),
+        (SITE + "    contains: Sale: today\n", "line 9 has a colon inside a value"),
         (SITE + "    contains: 2024", "in quotes"),
         (SITE + "    contains: #1 shop", "contains: it has no value; text that begins with # needs quotes"),
         (SITE.replace("url: ", "url:"), "line 7 needs an ordinary space after its colon"),
         (SITE.replace("promises: ", "promises:\u00a0"), "line 1 needs an ordinary space after its colon, not a no"),
-        (f"```yaml\n{SITE}```", "line 1 is a code fence"),
+        (f"```yaml\n{SITE}```", "line 1 is a Markdown code fence"),
         (WRITE + "{id}", 'line 13 has {id} without quotes, which YAML reads as a key: write "{id}"'),
-        (SITE + "    write: {path: /n/{id}, read: /n}", "line 9 has {id} inside of brackets"),
-        (SITE + 'limits: {WB-103: {"1 %": , reason: slow}}', '"1 %" needs the words that hold here'),
-        (SITE + 'limits: {WB-103: {"": a, reason: slow}}', 'no sentence says ""'),
-        (SITE.replace("namespace: site", "namespace: Site"), "'Site' is no name of a namespace"),
-        (SITE.replace("namespace: site", 'namespace: "${NS}"'), "replaced only if the key `variables` names it"),
+        (SITE + "    write: {path: /n/{id}, read: /n}", "line 9 has {id} inside brackets"),
+        (SITE + 'limits: {WB-103: {"1 %": , reason: slow}}', '"1 %" needs its replacement text'),
+        (SITE + 'limits: {WB-103: {"": a, reason: slow}}', 'no step contains ""'),
+        (SITE.replace("namespace: site", "namespace: Site"), "'Site' is not a valid namespace name"),
+        (SITE.replace("namespace: site", 'namespace: "${NS}"'), "replaced only if it is listed under `variables`"),
         (STORE + "    patroni: {scope: ..}", "patroni.scope: "),
         (SITE + "    contains: !Ref a", "line 9 has a tag"),
         (SITE + "    contains: {{ .Values.a }}", "line 9 has brackets where a key belongs"),
@@ -184,13 +184,13 @@ def test_json_may_escape_any_letter(text: str) -> None:
         ((SITE + "    contains: Grüße").encode("cp1252"), "line 9 is in an unknown encoding: save the file as UTF-8"),
         (SITE.replace("    url", "\turl"), "line 7 is indented with a tab"),
         (f"{SITE}---\n{SITE}", "a second document begins in line 10"),
-        (SITE + "own: &a {b: *a}", "inside of its own anchor"),
+        (SITE + "own: &a {b: *a}", "inside its own anchor"),
         (SITE + "own: 5", "own: "),
         (SITE.replace("deployment: site", 'deployment: "../../x y?z#"'), "deployment: '../../x y?z#' is no Kubernetes"),
-        (SITE.replace("replicas: 2", "service: [a, b/c]"), "'b/c' is no Kubernetes name"),
-        (STORE + "    backup: {cronjob: ..}", "'..' is no Kubernetes name"),
-        (STORE.replace("a/b", "../b"), "account.secret: it is not written in the right form"),
-        (SITE.replace("namespace: site", "namespace: ${NS}"), "line 2 has a variable inside of brackets"),
+        (SITE.replace("replicas: 2", "service: [a, b/c]"), "'b/c' is not a valid Kubernetes name"),
+        (STORE + "    backup: {cronjob: ..}", "'..' is not a valid Kubernetes name"),
+        (STORE.replace("a/b", "../b"), "account.secret: the value has the wrong format"),
+        (SITE.replace("namespace: site", "namespace: ${NS}"), "line 2 has a variable inside brackets"),
         (SITE + "variables: [NOWHERE_SET]", "NOWHERE_SET is not set, and has no default"),
         (SITE + "    contains: ${HOME}\nvariables: {}", "web.site.contains: ${HOME} is not among `variables`"),
     ],
@@ -201,7 +201,7 @@ def test_a_mistake_is_named(content: str | bytes, told: str) -> None:
 
 def test_a_name_stays_one_part_of_an_api_path() -> None:
     assert kind_of("pods").path("a/b", "../x y?z#") == "/api/v1/namespaces/a%2Fb/pods/..%2Fx%20y%3Fz%23"
-    with pytest.raises(ValueError, match="no names"):
+    with pytest.raises(ValueError, match="not valid names"):
         kind_of("pods").path("a", "..")
 
 
@@ -234,7 +234,7 @@ BEYOND = {
 
 
 @pytest.mark.parametrize("kind", BEYOND)
-def test_beyond_a_limit_it_is_refused_within_a_second(kind: str) -> None:
+def test_an_oversized_profile_is_rejected_within_a_second(kind: str) -> None:
     loaded(SITE)  # what every profile needs is loaded once
     told = list[str]()
     assert cpu_seconds(lambda: told.append(refused(BEYOND[kind][0]))) < 1
@@ -250,7 +250,7 @@ def test_many_entries_take_linear_time() -> None:
     assert cpu_seconds(load, 20_000) < 25 * cpu_seconds(load, 2_000)
 
 
-def test_a_door_is_open_by_default_and_a_shut_one_is_named_in_the_words_of_its_docstring() -> None:
+def test_own_flags_use_their_defaults_and_skip_with_their_description() -> None:
     shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
     assert ("platform_api" in shop, loaded(shop).lacking("own.platform_api")) == (False, "")
     told = loaded(shop.replace("  receipts: true", "  receipts: false")).lacking("own.receipts")

@@ -70,7 +70,7 @@ def test_any_value_in_any_place_is_read_or_refused(file: Path, place: tuple[str,
 
 @seeded
 @given(st.integers(0, len(SHOP)), st.integers(0, 3), PIECES)
-def test_any_slip_is_read_or_refused_and_the_context_is_still_found(file: Path, at: int, cut: int, piece: str) -> None:
+def test_any_typo_is_read_or_rejected_and_the_context_is_still_found(file: Path, at: int, cut: int, piece: str) -> None:
     rest = (SHOP[:at] + piece + SHOP[at + cut :]).replace("\ncluster:", "\nplace:")
     file.write_text(f"cluster:\n  context: staging\n{rest}")
     assert is_read_or_refused(file)

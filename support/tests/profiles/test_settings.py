@@ -1,4 +1,4 @@
-"""Settings, limits and profiles: read once, refused with a sentence."""
+"""Loading settings, limits and profiles, and the errors for invalid ones."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast.profiles.workload import WorkloadSection
 from holdfast.stores.postgres.section import PostgresSection
 
 
-def test_what_is_not_set_has_its_usual_value() -> None:
+def test_unset_settings_have_their_defaults() -> None:
     settings = settings_from({})
     assert (settings.patience, settings.keep) == (1, "none")
     assert len(settings.run) == 6
@@ -43,7 +43,7 @@ def test_an_unreadable_value_is_refused_by_name(name: str, value: str) -> None:
 @pytest.mark.parametrize(
     ("patience", "usual", "pace"), [("1", 50, 50), ("2", 50, 25), ("20", 50, 10), ("2", 5, 5), ("0.5", 20, 20)]
 )
-def test_customers_come_less_often_to_a_slow_machine(patience: str, usual: float, pace: float) -> None:
+def test_request_rates_are_lower_on_a_slow_machine(patience: str, usual: float, pace: float) -> None:
     assert settings_from({"HOLDFAST_PATIENCE": patience}).pace(usual) == pace
 
 
@@ -102,17 +102,21 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
         (
             "replicas: 3",
             "replicas: many",
-            ["postgres.orders.replicas: this value does not fit; what belongs there: how many"],
+            ["postgres.orders.replicas: the value is not valid; expected: the total number"],
         ),
-        ("patroni: {}", "patroni: {}\n    most_per_second: 10", ["It is a key of the top level."]),
+        ("patroni: {}", "patroni: {}\n    most_per_second: 10", ["That key belongs at the top level."]),
         ("patroni: {}", "patroni: {}\n    reaches: [oven]", ["postgres.orders.reaches: there is no 'oven'."]),
         ("replicas: 3", "replicas: x\n    reaches: [order, oven]", ["3 mistakes", "Did you mean 'orders'?"]),
-        ("cluster:", "web: {orders: {url: x, workloads: [a]}}\ncluster:", ["two entries", "right form", "no 'a'"]),
+        ("cluster:", "web: {orders: {url: x, workloads: [a]}}\ncluster:", ["two entries", "wrong format", "no 'a'"]),
         ("cluster:", "redis: {a: {statefulset: a, password: open}}\ncluster:", ["redis.a.password", "<secret>/<key>"]),
-        ("cluster:", "limits: {PG-102: {30 seconds: 60 secnods, reason: a}}\ncluster:", ["'60 secnods' is no time"]),
+        (
+            "cluster:",
+            "limits: {PG-102: {30 seconds: 60 secnods, reason: a}}\ncluster:",
+            ["'60 secnods' is not a duration"],
+        ),
         ("cluster:", "expected: {PG-102: {until: 31.03.2027, reason: a}}\ncluster:", ["as 2027-03-31"]),
         ("statefulset: orders-db", "cnpg: orders", ["such as {cluster: ...}"]),
-        ("service: orders-db", "service: orders-db:sql", ["ports are numbers"]),
+        ("service: orders-db", "service: orders-db:sql", ["ports must be numbers"]),
         ("promises: [postgres]", "promises: [{postgres: 1}]", ["promises"]),
         ("secret: orders-db-credentials/password, ", "", ["postgres.orders.account lacks 'secret': <secret>/<key>"]),
         ("promises: [postgres]", "own: {oven: 1}\npromises: [postgres]", ["reads 'oven'"]),
@@ -126,11 +130,11 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
             "replicas: 3\n    replicas: 1",
             ["postgres.orders has the key 'replicas' twice, in lines 7 and 8"],
         ),
-        (ORDERS, "", ["holds no keys: at least promises, cluster are needed"]),
+        (ORDERS, "", ["has no keys: at least promises, cluster are needed"]),
         (ORDERS, "a: [", ["while parsing", "line 2, column 1"]),
     ],
 )
-def test_every_mistake_is_told_with_what_belongs_there(tmp_path: Path, old: str, new: str, told: list[str]) -> None:
+def test_every_mistake_is_reported_with_what_is_expected(tmp_path: Path, old: str, new: str, told: list[str]) -> None:
     with pytest.raises(Refusal) as refusal:
         load_profile(written(tmp_path, ORDERS.replace(old, new)))
     assert refusal.value.exit_code == ExitCode.USAGE
@@ -142,7 +146,7 @@ def test_a_profile_may_promise_nothing_but_its_own_features(tmp_path: Path) -> N
     assert (profile.promises, profile.title) == ([], "databases")
 
 
-def test_what_can_mean_only_one_thing_is_understood() -> None:
+def test_unambiguous_variants_are_accepted() -> None:
     assert Web(url="https://example.org/").host == "example.org"
     assert WorkloadSection.model_validate({"deployment": "a", "health": "healthz"}).health == "/healthz"
     operated = PostgresSection.model_validate({"cnpg": {"cluster": "orders"}, "account": {"secret": "a/b"}})
@@ -156,13 +160,13 @@ def test_every_key_of_a_profile_is_read_by_something() -> None:
     texts = [file.read_text() for file in code if not {"tests", "reference"} & set(file.relative_to(root).parts)]
     texts += [file.read_text() for file in (root / "features").rglob("*.feature")]
     read = set(re.findall(r"\.(\w+)", "\n".join(texts)))
-    sections = [one for one in vars(model).values() if isinstance(one, type) and issubclass(one, model.Section)]
-    keys = {f"{one.__name__}.{key}" for one in sections for key in one.model_fields}
+    sections = [value for value in vars(model).values() if isinstance(value, type) and issubclass(value, model.Section)]
+    keys = {f"{section.__name__}.{key}" for section in sections for key in section.model_fields}
     assert keys
     assert [key for key in sorted(keys) if key.split(".")[1] not in read] == []
 
 
-def test_what_one_system_needs_is_checked_by_its_own_model(tmp_path: Path) -> None:
+def test_the_own_key_is_validated_by_the_systems_model(tmp_path: Path) -> None:
     shop = (Path(__file__).parents[2] / "holdfast_examples/jewelry_shop/profile.yaml").read_text(encoding="utf-8")
     with pytest.raises(Refusal, match="own has no key 'recipts'"):
         load_profile(written(tmp_path, shop.replace("  receipts: true", "  recipts: true")))
