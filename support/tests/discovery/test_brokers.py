@@ -115,7 +115,7 @@ def test_an_undiscoverable_account_is_reported(tried: Try) -> None:
 )
 def test_another_broker_on_the_same_port_is_never_stopped(tried: Try, documents: list[Json], image: str) -> None:
     _server(documents).update(name=image, image=image)
-    with pytest.raises(Refusal, match="holdfast does not know"):
+    with pytest.raises(Refusal, match="holdfast does not support"):
         tried(documents)
 
 

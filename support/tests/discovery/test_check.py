@@ -81,7 +81,7 @@ def test_all_differences_are_reported_together() -> None:
     assert next(found.lines()) == "Different from the profile:"
     assert len(found.differences) == 3
     assert "orders-db has 3 replicas instead of 2" in found.differences
-    assert "the address orders does not exist" in found.differences
+    assert "the Service orders does not exist" in found.differences
     assert "the Secret orders-db has no key password; it has superuser-password" in found.differences
     assert found.exit_code == ExitCode.USAGE
 
@@ -122,7 +122,7 @@ def test_a_namespace_without_the_fault_label() -> None:
     api = databases()
     api.get("namespaces", NS)["metadata"]["labels"] = {}
     found = checked(api)
-    assert "has not agreed to faults" in str(found.refusals[0])
+    assert "has not opted in to faults" in str(found.refusals[0])
     assert found.exit_code == ExitCode.OK  # what breaks nothing can be run
 
 
@@ -140,7 +140,7 @@ def test_partitioning_a_nodes_pods_needs_no_janitor_permission(monkeypatch: pyte
     asked: list[str] = []
     profile = Profile.model_validate({"promises": ["postgres"], "cluster": {"namespace": NS}})
     chosen = [("Outages", {"destructive", "needs.node_power", "needs.node_loss"})]
-    checking._refusals(databases().cluster(), ExistingProvider([], ""), profile, chosen)
+    checking._run_preflight_checks(databases().cluster(), ExistingProvider([], ""), profile, chosen)
     assert asked == ["look", "faults"]
 
 
@@ -158,7 +158,7 @@ def test_a_profile_of_which_nothing_would_run() -> None:
 
 
 def test_a_system_that_is_not_there_at_all() -> None:
-    with pytest.raises(Refusal, match="runs no postgres"):
+    with pytest.raises(Refusal, match="does not run postgres"):
         checked(FakeApi())
 
 
@@ -176,6 +176,6 @@ def test_the_restore_namespace_must_opt_in() -> None:
     api, restore = databases(), {"namespace": "copies", "rto_s": 60, "rpo_s": 60, "pg_dump": {"cronjob": "dump"}}
     assert "there is no namespace copies" in checked(api, restore=restore).differences[0]
     api.put("namespaces", "copies")
-    assert "has not agreed to hold copies" in checked(api, restore=restore).differences[0]
+    assert "has not opted in to restores" in checked(api, restore=restore).differences[0]
     api.put("namespaces", "copies", metadata={"labels": {"holdfast.dev/restores": NS}})
     assert checked(api, restore=restore).differences == []

@@ -279,7 +279,7 @@ def test_slow_requests_are_abandoned_at_the_timeout() -> None:
     answers = at_once({"quick": lambda: None, "slow": lambda: over.wait(HUNG_S)}, within=0.2)
     over.set()
     assert answers["quick"] is None
-    assert "no answer within 0.2 s" in str(answers["slow"])
+    assert "no response within 0.2 s" in str(answers["slow"])
 
 
 def test_standard_output_is_the_profile_and_nothing_else(

@@ -54,9 +54,7 @@ def test_pods_of_an_older_revision_are_refused_and_not_blamed_on_a_fault(world) 
     cluster = world.installation.cluster
     for body in (stored for (kind, *_), stored in cluster.objects.items() if kind == "statefulsets"):
         body["status"]["updateRevision"] = "new"
-    with raises_explained(
-        Refusal, headline="nothing was broken.*older revision", change=r"\[outdated-pods\]"
-    ) as refused:
+    with raises_explained(Refusal, headline="before any fault.*older revision", change=r"\[outdated-pods\]") as refused:
         injector(world)
     assert (refused.value.exit_code, cluster.mutations) == (ExitCode.UNSAFE_TARGET, [])
     assert " of 3 replicas" not in str(refused.value)

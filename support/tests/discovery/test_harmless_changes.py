@@ -121,7 +121,7 @@ def test_sentinels_that_are_quick_are_not_slowed_down():
 def test_values_say_what_they_replace_and_what_an_upgrade_cannot_change():
     api = redis(image="bitnami/redis:7", args=["--appendonly", "no"])
     kept("statefulsets", "sessions", labels={"helm.sh/chart": "redis-21.0.2"})(api)
-    assert "keep what" in changes(api, "redis-no-aof")[-1].text
+    assert "appending to any existing" in changes(api, "redis-no-aof")[-1].text
     assert "--cascade=orphan" in blamed(api, "redis", rules.NO_VOLUME.found("seen"))[0].text
 
 

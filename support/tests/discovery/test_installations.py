@@ -68,7 +68,7 @@ def test_stores_brokers_and_grpc(tried: Try) -> None:
     found = tried("not-websites")
     unknown = {component.name: component.what for component in found.seen.found if not component.section}
     assert list(unknown) == ["etcd", "broker"]
-    assert "holdfast does not know (NATS)" in unknown["broker"]
+    assert "holdfast does not support (NATS)" in unknown["broker"]
     assert {name: entry.grpc for name, entry in found.profile.entries.items()} == {"recommend": 8080}
     assert (found.seen.not_understood, found.checked.hit) == (["controller"], [])
 
@@ -92,7 +92,7 @@ def test_cloudnativepg_behind_a_pooler(tried: Try) -> None:
     database = found.profile.postgres["pg"]
     assert (database.manager, database.replicas, database.account.secret) == ("cnpg", 3, "pg-app/password")
     assert list(database.services) == ["pg-pooler", "pg-rw", "pg-ro"]
-    assert "applications come through pg-pooler (PgBouncer, 1 instance)" in found.told
+    assert "applications connect through pg-pooler (PgBouncer, 1 pod)" in found.told
 
 
 def test_a_primary_with_replicas(tried: Try) -> None:

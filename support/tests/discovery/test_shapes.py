@@ -146,7 +146,7 @@ def test_a_load_balancer(tmp_path: Path) -> None:
     ]
     assert (found.seen.not_understood, found.checked.exit_code) == (["inner"], 0)
     (unseen,) = [text for component in found.seen.found for text in component.unseen]
-    assert "skip the load balancer 2001:db8::7 of the Service site; `from_outside`" in unseen
+    assert "skip the load balancer 2001:db8::7 of the Service site; set `from_outside`" in unseen
 
 
 def test_a_daemonset_may_have_any_number_of_pods(tmp_path: Path) -> None:

@@ -48,7 +48,7 @@ def test_an_external_store_has_no_pods_and_a_default_port(tmp_path: Path) -> Non
         ({"back_within_s": 60}, "name that command"),
         ({"tls": {"authority": "system"}}, "<secret>/<key> of the CA certificates"),
         ({"external": None, "statefulset": "db", "fail_over": ["aws"]}, "fail_over is for a store with `external`"),
-        ({"external": None, "statefulset": "db", "tls": {"authority": "public"}}, "reached by their addresses"),
+        ({"external": None, "statefulset": "db", "tls": {"authority": "public"}}, "reached by IP address"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )

@@ -63,11 +63,11 @@ def test_a_denial_is_rejected_under_allow_but_accepted_under_lacks(words: str) -
 
 @pytest.mark.parametrize("words", ["${WHY}", "$WHY", "$(WHY)", "{{ .Values.why }}", "<reason>", "TODO"])
 def test_a_placeholder_switches_no_guard_off(words: str) -> None:
-    assert re.search("placeholder|it has a variable", refused(f'{SITE}allow: {{data_loss: "{words}"}}'))
+    assert re.search("placeholder|it contains a variable", refused(f'{SITE}allow: {{data_loss: "{words}"}}'))
 
 
 def test_an_impossible_date_is_reported() -> None:
-    assert "there is no day 2027-02-30" in refused(SITE + "expected: {WB-103: {reason: slow, until: 2027-02-30}}")
+    assert "2027-02-30 is not a valid date" in refused(SITE + "expected: {WB-103: {reason: slow, until: 2027-02-30}}")
 
 
 @pytest.mark.parametrize("reason", ["No customers here.", "Data loss is acceptable.", "#4711", "テスト用", ""])
@@ -186,7 +186,10 @@ def test_json_may_escape_any_letter(text: str) -> None:
         (f"{SITE}---\n{SITE}", "a second document begins in line 10"),
         (SITE + "own: &a {b: *a}", "inside its own anchor"),
         (SITE + "own: 5", "own: "),
-        (SITE.replace("deployment: site", 'deployment: "../../x y?z#"'), "deployment: '../../x y?z#' is no Kubernetes"),
+        (
+            SITE.replace("deployment: site", 'deployment: "../../x y?z#"'),
+            "deployment: '../../x y?z#' is not a valid Kubernetes",
+        ),
         (SITE.replace("replicas: 2", "service: [a, b/c]"), "'b/c' is not a valid Kubernetes name"),
         (STORE + "    backup: {cronjob: ..}", "'..' is not a valid Kubernetes name"),
         (STORE.replace("a/b", "../b"), "account.secret: the value has the wrong format"),

@@ -97,7 +97,7 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("old", "new", "told"),
     [
-        ("namespace:", "namespce:", ["Did you mean 'namespace'? What belongs there: the namespace of the system."]),
+        ("namespace:", "namespce:", ["Did you mean 'namespace'? Expected: the namespace of the system."]),
         ("    account: {", "    acount: {", ["postgres.orders has no key 'acount'. Did you mean 'account'?"]),
         (
             "replicas: 3",
@@ -119,7 +119,7 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
         ("service: orders-db", "service: orders-db:sql", ["ports must be numbers"]),
         ("promises: [postgres]", "promises: [{postgres: 1}]", ["promises"]),
         ("secret: orders-db-credentials/password, ", "", ["postgres.orders.account lacks 'secret': <secret>/<key>"]),
-        ("promises: [postgres]", "own: {oven: 1}\npromises: [postgres]", ["reads 'oven'"]),
+        ("promises: [postgres]", "own: {oven: 1}\npromises: [postgres]", ["uses the key 'oven'"]),
         ("promises: [postgres]", "promises: x\nquotas: {}", ["2 mistakes", "promises", "Did you mean 'quota'?"]),
         ("promises: [postgres]", "promises: {}", ["promises: ", "such as [web]"]),
         ("promises: [postgres]", "promises: [postgres, redis]", ["promises names redis, but the profile has no"]),
