@@ -51,7 +51,11 @@ def told(trial: Trial, allow: dict[str, str] | None = None, **keys: Any) -> list
 
 def test_an_outage_that_a_run_would_skip_is_listed_as_skipped(trial: Trial) -> None:
     lines = told(trial)
-    (place,) = [at for at, line in enumerate(lines) if line.endswith("(`recovered_by`): DB-104")]
+    (place,) = [
+        at
+        for at, line in enumerate(lines)
+        if line.endswith("`recovered_by` in the store's entry of the profile: DB-104")
+    ]
     assert (lines[place].split(",")[0], lines[place + 1]) == ("1 would be skipped", f'"{OUTAGE}"')
     assert row(lines, ALL_KILLED)[1] == "skipped: it might not start again"
     recovered = told(trial, recovered_by="an operator")

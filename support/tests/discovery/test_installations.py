@@ -149,7 +149,7 @@ def test_redis_with_a_configuration_that_an_init_container_writes(tried: Try) ->
 
 def test_the_printed_policy_lets_the_observer_in(tried: Try, tmp_path: Path) -> None:
     found = tried("redis-ha-announce")
-    assert "the NetworkPolicy cache keeps the suite's pods from port 6379, 26379" in found.told
+    assert "the NetworkPolicy cache blocks holdfast's pods from port 6379, 26379" in found.told
     for told in (found.told, "\n".join(found.checked.lines())):
         printed = [json.loads(text) for text in re.findall(r"echo '(.*)' \| kubectl apply -f -", told)]
         assert printed

@@ -110,7 +110,7 @@ def test_nothing_in_the_file_is_run(tmp_path: Path) -> None:
     draft = of_curl(tmp_path, f'SECRET=$(touch {tmp_path}/ran)\ncurl "$HOST/a?b=$SECRET"')
     assert not (tmp_path / "ran").exists()
     assert draft.actions["gets the a"]["query"] == {"b": "{env:SECRET}"}
-    assert "Put in the url" in draft.told
+    assert "Set `url`" in draft.told
 
 
 def test_a_number_keeps_its_digits(tmp_path: Path) -> None:

@@ -94,7 +94,7 @@ def test_safari_has_the_body_of_a_form_on_the_page_to_which_it_led(tmp_path: Pat
 def test_without_the_redirect_that_form_is_not_sent_to_the_wrong_page(method: str, tmp_path: Path) -> None:
     draft = of_safari(tmp_path, sign_in_with_safari(method)[::2])
     assert list(draft.actions.values()) == [{"get": "/login"}, {"get": "/home"}]
-    assert "Safari has recorded only where it led" in draft.text
+    assert "Safari recorded only the redirect's target" in draft.text
 
 
 @pytest.mark.parametrize("word", ["REDACTED", "[value redacted]", "<redacted>"])

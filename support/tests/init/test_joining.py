@@ -44,7 +44,7 @@ def test_the_journey_goes_below_the_discovered_website(sites):
     assert (whole, journey["first"] in actions) == (yaml.safe_load(discovered), True)
     assert load_profile("holdfast.yaml").web["till"].journey
     assert "When the leading database crashes\n" in Path("features/journey.feature").read_text()
-    assert ("holdfast test features/journey.feature" in told, "the recorded one" in told) == (True, False)
+    assert ("holdfast test features/journey.feature" in told, "comes from the recording" in told) == (True, False)
     assert not Path("holdfast.har.yaml").exists()
 
 

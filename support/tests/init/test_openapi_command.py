@@ -33,7 +33,7 @@ def test_the_draft_is_the_profile_of_a_new_workspace(encoding: str, capsys: pyte
     Path("api.yaml").write_text(DOCUMENT, encoding=encoding)
     assert cli.main(COMMAND) == ExitCode.OK
     assert _actions("holdfast.yaml") == ["gets the rings"]
-    assert "Put in the url" in capsys.readouterr().out
+    assert "Set `url`" in capsys.readouterr().out
 
 
 def test_the_draft_replaces_the_unchanged_template() -> None:
@@ -59,16 +59,16 @@ def test_the_draft_is_written_next_to_a_discovered_profile() -> None:
 @pytest.mark.parametrize(
     ("content", "told"),
     [
-        ("", "it has neither `openapi` nor `swagger` at its top. Give the JSON or YAML"),
+        ("", "it has neither `openapi` nor `swagger` at its top level. Give the JSON or YAML"),
         ("[1, 2]", "it has neither `openapi` nor `swagger`"),
         ("<!doctype html><title>Swagger UI</title>", "it is a web page"),
-        ('{"openapi": "3.0.0",\n"paths": {', "it is not JSON in line 2"),
-        ('{"openapi": "3.0.0",\n// mine\n"paths": {}}', "it is not JSON in line 2"),
+        ('{"openapi": "3.0.0",\n"paths": {', "it has invalid JSON in line 2"),
+        ('{"openapi": "3.0.0",\n// mine\n"paths": {}}', "it has invalid JSON in line 2"),
         ('// mine\n{"openapi": "3.0.0"}', "it begins with a comment"),
         ("openapi: 3.0.0\npaths:\n\t/a: {}", "line 3 is indented with a tab"),
         ('{"a": ' * 5000 + "1" + "}" * 5000, "nested deeper than the limit"),
         (json.dumps(UNWRITABLE), "the draft has a mistake: it is not YAML"),
-        ('{"swaggerVersion": "1.2"}', "it is of version '1.2'. Convert it"),
+        ('{"swaggerVersion": "1.2"}', "version '1.2' is not supported. Convert it"),
         ("openapi: 3.0.0\npaths: [a]", "it has no operations under `paths`"),
         ("openapi: 3.0.0\npaths: {/a: {$ref: a.yaml}}", "/a: it refers to a.yaml, and it cannot be read"),
     ],

@@ -264,9 +264,9 @@ def test_a_key_in_the_query_goes_with_each_request_that_needs_it(site: Draft) ->
     ("post", "why"),
     [
         ({"deprecated": True}, "it is deprecated"),
-        (takes({}, "multipart/form-data"), "it takes multipart/form-data, which an action cannot send"),
+        (takes({}, "multipart/form-data"), "it takes multipart/form-data, which cannot be drafted from OpenAPI"),
         (takes(ref("Gone")), "it refers to #/components/schemas/Gone, which does not exist"),
-        (takes(ref("Loop")), "its references go round in a circle"),
+        (takes(ref("Loop")), "its `$ref` references are circular"),
         (takes({"$ref": "https://example.org/a.json"}), "it refers to a URL"),
         (takes({"$ref": "../a.json"}), "it refers to ../a.json, outside the document's folder"),
     ],

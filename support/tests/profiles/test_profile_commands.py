@@ -109,7 +109,7 @@ def test_a_file_is_checked_without_a_cluster(words: str, code: int, capfd: pytes
     assert cli.main(words.split()) == code
     told = "".join(capfd.readouterr())
     assert "own.yaml is valid" in told
-    assert ("All sentences exist" if "--dry-run" in words else "not compared with a cluster") in told
+    assert ("All steps are defined" if "--dry-run" in words else "not compared with a cluster") in told
     Path("own.yaml").write_text(SITE + "oven: 1")
     assert cli.main(words.split()) == ExitCode.USAGE
 
