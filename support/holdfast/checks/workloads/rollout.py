@@ -118,7 +118,7 @@ def release(world: World, workload: str = "") -> Release:
 
 def restart(world: World, workload: str, markers: Sequence[Marker] = ()) -> Release:
     """Start a rolling restart of a workload. The `markers` record the times just before and after the patch."""
-    return _roll_out(world, "the same version", patch_for(world.installation), workload=workload, markers=markers)
+    return _roll_out(world, "the same version", patch_for(world.installation), part=workload, markers=markers)
 
 
 def released_by(system: Installation, workload: str = "") -> list[str]:
@@ -184,7 +184,7 @@ def _roll_out(
     description: str,
     change: Json,
     version: str = "",
-    workload: str = "",
+    part: str = "",
     *,
     works: bool = True,
     markers: Sequence[Marker] = (),
@@ -194,7 +194,7 @@ def _roll_out(
     `works` is False for a deliberately defective release. Raise Skipped if the workload cannot be rolled out.
     """
     system, traffic = world.installation, world.traffic
-    name = workload or system.application
+    name = part or system.application
     entry = system.profile.entry(name)
     if reason := why_not_released(system.cluster, system.namespace, entry):
         raise Skipped(reason)
