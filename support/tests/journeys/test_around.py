@@ -45,7 +45,7 @@ def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:
     system: Any = lab.scenario(API, journey=journey).world.installation
     wrong, told = _try_site(system)
     assert (wrong, told.split("; ")[1:3]) == ([], ["secret:clerk/password can be read", "a customer signs in"])
-    assert told.endswith('; not tried: "orders {pieces} ring(s)", "sees the order", "cancels the order"')
+    assert told.endswith('; not tested: "orders {pieces} ring(s)", "sees the order", "cancels the order"')
     assert lab.shop.lines("POST") == ["POST /api/login"]
     stale = changed(API, "signs in", json={"user": "clerk", "password": "{secret:clerk/former}"})
     system = lab.scenario(stale, journey=journey).world.installation
@@ -60,10 +60,10 @@ def test_profile_check_reports_what_it_has_not_tested(lab: Lab) -> None:
         return _try_site(system)[1].rpartition("; ")[2]
 
     pages = {f"reads {name}": {"get": "/"} for name in "abcdefg"}
-    assert told(pages) == 'not tried: "reads a", "reads b", "reads c", "reads d", "reads e" and 2 more'
-    assert told(write={"path": "/n/{id}", "read": "/n/{id}"}) == "not tried: its `write`"
+    assert told(pages) == 'not tested: "reads a", "reads b", "reads c", "reads d", "reads e" and 2 more'
+    assert told(write={"path": "/n/{id}", "read": "/n/{id}"}) == "not tested: its `write`"
     halves = {"looks": {"get": "/"}, "agrees": {"post": "/"}, "begins": {"steps": ["looks", "agrees"]}}
-    assert told(halves, journey={"first": "begins", "again": "looks"}) == 'not tried: "agrees", "begins"'
+    assert told(halves, journey={"first": "begins", "again": "looks"}) == 'not tested: "agrees", "begins"'
 
 
 def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:

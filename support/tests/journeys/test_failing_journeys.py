@@ -31,7 +31,7 @@ def test_a_journey_that_fails_now_and_then_ends_the_warm_up_and_is_cleaned_up(la
 
 
 @pytest.mark.parametrize(
-    ("last", "count", "told"), [("open", 5, ""), ("open", 40, "no answer for 4 s"), ("info", 1, "timed out")]
+    ("last", "count", "told"), [("open", 5, ""), ("open", 40, "no response for 4 s"), ("info", 1, "timed out")]
 )
 def test_no_fault_while_the_latest_writes_to_a_store_fail_or_hang(lab, last, count, told):
     made = [Attempt(DIRECT, seq, seq / 10, seq / 10, seq / 10 + 0.01, "ok") for seq in range(200 + count)]

@@ -59,7 +59,7 @@ WRONG = {
     "When Ann orders 1 ring\n| pieces |\n| 2 |": "the text of the step already sets that value",
     "Then Ann orders 1 ring within 5 seconds": "writes data, so it cannot be retried",
     "When Ann signs in and tries bob": "must be set in the step's text",
-    "When the leading database crashes": "is a shipped sentence, too",
+    "When the leading database crashes": "is also a shipped step",
 }
 
 
@@ -93,7 +93,7 @@ def test_the_examples_of_the_manual_pass_beside_a_team_s_own_steps(made: Path) -
         (made / f"features/{name}.feature").write_text(text)
     (made / "steps/robot_steps.py").write_text(OWN_STEP)
     code, told = holdfast(made, "test", "--dry-run")
-    assert (code, "All sentences exist." in told) == (0, True), told
+    assert (code, "All steps are defined." in told) == (0, True), told
     assert "The website works again after its database or cache has crashed" in told
 
 
@@ -132,7 +132,7 @@ def test_a_misspelt_step_suggests_the_closest_action(made: Path) -> None:
     (made / "features/near.feature").write_text(f"Feature: Near\nScenario: One\n{steps}\n")
     _, told = holdfast(made, "test", "--dry-run", "features/near.feature")
     (made / "features/near.feature").unlink()
-    first = re.findall(r"Sentences like it:\n +(.*)", told)
+    first = re.findall(r"Similar steps:\n +(.*)", told)
     assert first == ["When the customer signs in", "Given again and again the customer orders {pieces} ring(s)"], told
 
 
@@ -157,33 +157,33 @@ def test_profile_check_reports_an_error_without_a_cluster(made: Path) -> None:
         ("x: {gett: /a}", "gett"),
         ("x: {get: a/b}", "begin a path with /"),
         ("x: {get: /a, expect: 201}", "such as {status: ...}"),
-        ("x: {post: /a, json: '{secrets:clerk/password}'}", "{secrets:...}, which stands for nothing"),
-        ("x: {post: /a, json: '${TOKEN}'}", "a variable is {env:TOKEN}"),
+        ("x: {post: /a, json: '{secrets:clerk/password}'}", "unknown placeholder {secrets:...}"),
+        ("x: {post: /a, json: '${TOKEN}'}", "variable, write {env:TOKEN}"),
         ("x: {get: 'http://host:port/a'}", "port"),
         ("x: {get: 'http://[oops/a'}", "get"),
         ("x: {post: /a, json: {}, form: {a: b}}", "one of json, form and text"),
-        ("x: {submit: /a, json: {}}", "submit sends only form"),
-        ("x: {steps: [signs in], expect: {status: 200}}", "expect cannot stand beside steps"),
+        ("x: {submit: /a, json: {}}", "submit accepts only form"),
+        ("x: {steps: [signs in], expect: {status: 200}}", "expect cannot be combined with steps"),
         ("x: {steps: [sign in]}", "did you mean 'signs in'"),
-        ("x: {steps: [x]}", "go round in a circle: x -> x"),
-        ("x: {post: /a, undone_by: cancel}", "'cancel', which is no action"),
-        ("x: {post: /a, confirmed_by: sees the order}", "could not be told from other writes"),
-        ("x: {post: '/{id}', confirmed_by: orders 1 ring}", "which writes itself"),
-        ("x: {post: '/{id}', undone_by: cancels the order, wait_s: 3}", "would write again and again"),
+        ("x: {steps: [x]}", "form a cycle: x -> x"),
+        ("x: {post: /a, undone_by: cancel}", "'cancel', which is not an action"),
+        ("x: {post: /a, confirmed_by: sees the order}", "writes nothing unique to read back"),
+        ("x: {post: '/{id}', confirmed_by: orders 1 ring}", "that action writes data too"),
+        ("x: {post: '/{id}', undone_by: cancels the order, wait_s: 3}", "would repeat the write"),
         ("x: {get: /a, wait_s: -1}", "wait_s"),
         ("x: {get: /a, keep: {a: id}}", "begin it with $"),
-        ("x: {get: /a, keep: {a: '$.['}}", "is no JSONPath"),
-        ("x: {get: /a, keep: {a: {regex: (}}}", "is no regular expression"),
+        ("x: {get: /a, keep: {a: '$.['}}", "is not a valid JSONPath"),
+        ("x: {get: /a, keep: {a: {regex: (}}}", "is not a valid regular expression"),
         ("x: {get: /a, keep: {a: {header: a, cookie: b}}}", "name one of json"),
-        ("x: {get: /a, keep: {id: $.id}}", "holdfast's own"),
+        ("x: {get: /a, keep: {id: $.id}}", "reserved by holdfast"),
         ("x: {get: /a, expect: {status: 2xx}}", "status"),
         ("x: {get: /a, expect: {json: {$.a: {least: 1}}}}", "a mapping of equals"),
         ("x: {get: /a, expect: {json: {$.a: {count: many}}}}", "count takes a number"),
-        ("x: {get: /a, headers: {a b: c}}", "no name of a header"),
+        ("x: {get: /a, headers: {a b: c}}", "not a valid header name"),
         ("x: {get: /a, basic: clerk}", "basic"),
         ("x: {post: /a, json: '{secret:hunter2}'}", "a secret in the wrong form"),
-        ("x {a} {a}: {get: /a}", "parameters of different names"),
-        ("x {a: {get: /a}", "is no sentence"),
+        ("x {a} {a}: {get: /a}", "unique parameter names"),
+        ("x {a: {get: /a}", "is not a valid name"),
     ],
 )
 def test_an_invalid_action_is_rejected(tmp_path: Path, action: str, told: str) -> None:

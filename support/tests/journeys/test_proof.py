@@ -98,7 +98,7 @@ def test_a_duplicate_in_a_paginated_list_still_fails(lab, monkeypatch):
     with pytest.raises(Broken) as raised:
         read_back.demand_all_there(scenario.world)
     explanation = raised.value.explanation
-    assert "1 is there twice" in explanation.headline
+    assert "1 is duplicated" in explanation.headline
     assert "missing" not in explanation.headline
 
 

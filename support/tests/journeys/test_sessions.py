@@ -58,7 +58,7 @@ def test_a_get_that_changes_something_is_not_sent(lab: Lab, leaves: dict[str, An
 def test_sessions_that_only_one_pod_knows_fail_before_the_fault(lab: Lab) -> None:
     turn = itertools.cycle([None, Told(401)])
     lab.shop.hook = lambda asked: next(turn) if asked.query else None
-    with raises_explained(Broken, headline="although nothing was broken"):
+    with raises_explained(Broken, headline="although no fault was injected"):
         signed_in(lab)
 
 
@@ -69,7 +69,7 @@ def test_an_account_with_one_session_at_a_time_is_judged_by_that_one(lab: Lab) -
 
 def test_pages_that_anybody_sees_prove_nothing(lab: Lab) -> None:
     lab.shop.public = True
-    with pytest.raises(Skipped, match="tells a customer from a stranger"):
+    with pytest.raises(Skipped, match="requires a session"):
         signed_in(lab)
 
 
@@ -87,7 +87,7 @@ def test_a_token_that_expires_as_announced_does_not_break_the_promise(lab: Lab) 
     lab.shop.hook = announces
     world = signed_in(lab)
     lab.shop.sessions.clear()
-    with raises_explained(Unknown, headline="ended as announced"):
+    with raises_explained(Unknown, headline="expired normally"):
         sessions.demand_signed_in(world)
 
 

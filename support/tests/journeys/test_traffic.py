@@ -134,7 +134,7 @@ def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> No
     world = scenario.world
     world.traffic.specification = replace(world.traffic.specification, min_writes=3)
     world.traffic.stop()
-    with raises_explained(Unknown, headline="nothing was broken yet"):
+    with raises_explained(Unknown, headline="no fault has been injected"):
         read_back.demand_all_there(world)
     nothing: Any = None
     world.things.put(Injector(world, nothing, nothing, {}, {}, struck=True))
@@ -327,7 +327,7 @@ def test_a_rate_limit_is_no_outage_and_hides_no_write(lab: Lab, limited: str) ->
     scenario.served()
     seen = scenario.ledger()
     assert (len(refused), scenario.errors(), wrong(seen), seen.confirmed) == (2, set(), {}, len(lab.shop.orders) - 1)
-    assert any("with 429" in reason for reason in scenario.world.traffic.rate_limit()) is (limited == "POST")
+    assert any("429" in reason for reason in scenario.world.traffic.rate_limit()) is (limited == "POST")
 
 
 def test_a_journey_that_only_reads_has_no_ledger_and_is_the_only_traffic(lab: Lab) -> None:
