@@ -1,4 +1,4 @@
-"""Brings the observer's agents to the nodes on which a run needs them."""
+"""Installs the observer's agents on the nodes where a run needs them."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 
 _HERE = Path(__file__).parent
-_ROUNDS = 3  # of choosing other nodes, while all that were chosen are full
+_PLACEMENT_TRIES = 3  # how often to choose nodes, if all chosen ones turn out to be full
 _BOOTSTRAP = [_HERE / "agent" / name for name in bootstrap.FILES]
 WORKLOAD = OwnWorkload(DAEMONSETS, "observer", _HERE / "manifests/observer.yaml", _BOOTSTRAP, in_mesh=True)
 
@@ -33,27 +33,30 @@ class Agents:
 
     instance: Instance
     placement: Placement
-    nodes: set[str]  # those on which it has asked for one
-    without: list[str]  # nodes on which it has none
-    within: float
-    new: Collection[str] = ()  # nodes whose agent has begun for this run, and has only its bootstrap
+    nodes: set[str]  # where the run has requested an agent
+    without: list[str]  # where it wanted one, but none became ready
+    within: float  # seconds to wait for an agent
+    new: Collection[str] = ()  # nodes whose agent was started for this run, and has no code bundle yet
 
     def extend_to(self, node: str) -> None:
-        """For a node to which a pod has moved. Raises NotInstalled, ApiError."""
+        """Start an agent on one more node, to which a pod has moved. Raises `NotInstalled` or `ApiError`."""
         if node not in Placement.of(self.instance.cluster, ()).fit:
-            raise NotInstalled("it is no Linux node that runs DaemonSets")
-        found = self.instance.read()
+            raise NotInstalled("the node is not a Linux node that can run DaemonSets")
+        daemon_set = self.instance.read()
         self.instance.join({}, shrink=False, also=[node])
         try:
             await_ready(self.instance, WORKLOAD.role, self.within, [node])
         except NotInstalled:
-            if found and node not in nodes_of(found):  # else it is another run's, and holds what that has recorded
+            if daemon_set and node not in nodes_of(daemon_set):  # otherwise its pod holds another run's journals
                 self.instance.join({}, shrink=False, without=[node])
             raise
         self.nodes.add(node)
 
     def replace_lost(self, pods: Collection[Json]) -> bool:
-        """Whether all its nodes had been removed, as by an autoscaler, and others have got agents. Raises ApiError."""
+        """Start agents on other nodes if all of the run's nodes were removed, for example by an autoscaler.
+
+        `pods` are the observer's current pods. Return whether a replacement was started. Raises `ApiError`.
+        """
         if any(pod["spec"].get("nodeName") in self.nodes for pod in pods):
             return False
         placement = Placement.of(self.instance.cluster, ())
@@ -66,59 +69,72 @@ class Agents:
 
 
 def workload_for(profiles: Collection[Profile]) -> OwnWorkload:
-    """The observer whose pods take the bundle of these profiles. Raises Refusal if a package is missing."""
+    """Return the observer's workload, tied to the code these profiles need. Raises `Refusal` for a missing package."""
     return replace(WORKLOAD, variables={bootstrap.DIGEST_VARIABLE: bundle_for(profiles).digest})
 
 
 def demand_node(placement: Placement) -> None:
-    """Raises CannotRun if the cluster has nodes, but none for an agent."""
+    """Raise `CannotRun` if the cluster has nodes, but none that can run the observer's DaemonSet."""
     if placement.nodes and not placement.fit:
         raise CannotRun(
-            "the suite's observer is a DaemonSet, and no node is a Linux node that runs one (Fargate and virtual nodes "
-            "do not): add one that does"
+            "holdfast's observer is a DaemonSet, but no node can run it (Fargate and virtual nodes cannot): "
+            "add a regular Linux node"
         )
 
 
 def install(
     cluster: Cluster, source: Source, profiles: Collection[Profile], within: float, *, hasty: bool = False
 ) -> Agents:
-    """Waits until an agent is Ready wherever one is needed and can be. Raises NotInstalled, ApiError."""
+    """Install the observer, and wait until an agent is Ready on each needed node that can run one.
+
+    With `hasty`, fail as soon as no node is starting a pod. Raises `NotInstalled` or `ApiError`.
+    """
     placement, workload = Placement.of(cluster, profiles), workload_for(profiles)
     name = token.usable_name(cluster, workload.name_for(source))
     demand_node(placement)
-    with workload.installing(cluster, name, source, placement.hosting, prepare=partial(token.provide, cluster)) as made:
+    with workload.installing(
+        cluster, name, source, placement.hosting, prepare=partial(token.provide, cluster)
+    ) as installation:
 
-        def join(others: Collection[str], without: Collection[str], *, first: bool = False) -> set[str]:
-            """After a wait, another run may have begun."""
-            users = {home: {*nodes, *others} & placement.fit for home, nodes in placement.hosting.items()}
-            made.instance.join(users, shrink=first and made.alone and bool(users), also=others, without=without)
+        def request_nodes(others: Collection[str], without: Collection[str], *, first: bool = False) -> set[str]:
+            """Schedule agents on the profiles' nodes and on `others`, except for `without`, and return those nodes.
+
+            Only the first call may remove unused agents, because another run may have started during a wait.
+            """
+            users = {namespace: {*nodes, *others} & placement.fit for namespace, nodes in placement.hosting.items()}
+            installation.instance.join(
+                users, shrink=first and installation.alone and bool(users), also=others, without=without
+            )
             return ({*others, *placement.busy} & placement.fit) - {*without}
 
-        full: set[str] = set()
-        for attempt in range(1, _ROUNDS + 1):
-            nodes = join(others := placement.others(nodes_of(made.found), full), full, first=attempt == 1)
+        full_nodes: set[str] = set()
+        for attempt in range(1, _PLACEMENT_TRIES + 1):
+            others = placement.others(nodes_of(installation.found), full_nodes)
+            nodes = request_nodes(others, full_nodes, first=attempt == 1)
             try:
-                rollout = await_ready(made.instance, WORKLOAD.role, within, nodes, hasty=hasty)
+                rollout = await_ready(installation.instance, WORKLOAD.role, within, nodes, hasty=hasty)
                 break
             except NoRoom:
-                full |= nodes
-                if attempt == _ROUNDS or not placement.others((), full):
+                full_nodes |= nodes
+                if attempt == _PLACEMENT_TRIES or not placement.others((), full_nodes):
                     raise
-        if rollout.hopeless:  # no pod stays behind that cannot run
-            nodes = join(others, {*full, *rollout.hopeless})
+        if rollout.hopeless:  # remove the pods that cannot run
+            nodes = request_nodes(others, {*full_nodes, *rollout.hopeless})
     without = sorted({*placement.busy, *others} - {*rollout.ready})
-    return Agents(made.instance, placement, nodes, without, within, nodes - nodes_of(made.found))
+    return Agents(installation.instance, placement, nodes, without, within, nodes - nodes_of(installation.found))
 
 
 def forecast(cluster: Cluster, source: Source, profiles: Collection[Profile]) -> str:
-    """On how many nodes the observer runs, and how many of them will pull its image. Raises ApiError."""
+    """Return a sentence on how many nodes will run the observer, and how many must pull its image. Raises
+    `ApiError`.
+    """
     placement = Placement.of(cluster, profiles)
     name = token.usable_name(cluster, workload_for(profiles).name_for(source))
-    found = Instance(cluster, DAEMONSETS, name).read()
-    current = nodes_of(found) if found else set()
+    daemon_set = Instance(cluster, DAEMONSETS, name).read()
+    current = nodes_of(daemon_set) if daemon_set else set()
     nodes = (placement.busy & placement.fit) | placement.others(current)
-    lacking = [one for one in placement.nodes if one["metadata"]["name"] in nodes - current]
-    pulling = sum(not _has_image(one, source.image) for one in lacking)
+    new_nodes = [node for node in placement.nodes if node["metadata"]["name"] in nodes - current]
+    pulling = sum(not _has_image(node, source.image) for node in new_nodes)
     return (
         f"The observer runs on {len(nodes)} of {len(placement.nodes)} nodes; "
         f"{pulling or 'none'} of them will pull {source.image}."
@@ -126,15 +142,18 @@ def forecast(cluster: Cluster, source: Source, profiles: Collection[Profile]) ->
 
 
 def open_observer(cluster: Cluster) -> list[str]:
-    """A warning if the observer of an earlier release is installed. Raises ApiError."""
+    """Return a warning if an earlier release's unauthenticated observer is installed, or []. Raises `ApiError`."""
     if not Instance(cluster, DAEMONSETS, OLD_OBSERVER).read():
         return []
     return [
         f"The DaemonSet {NAMESPACE}/{OLD_OBSERVER} of an earlier release relays requests for any pod, without a token. "
-        "This release does not use it; `holdfast uninstall` removes it when no other team does."
+        "This release does not use it; `holdfast uninstall` removes it once no other team uses it."
     ]
 
 
 def _has_image(node: Json, image: str) -> bool:
-    names = (name for one in node.get("status", {}).get("images") or [] for name in one.get("names") or [])
-    return any(name == image or name.endswith(f"/{image}") for name in names)
+    """Return whether the node has already pulled this container image."""
+    for pulled in node.get("status", {}).get("images") or []:
+        if any(name == image or name.endswith(f"/{image}") for name in pulled.get("names") or []):
+            return True
+    return False

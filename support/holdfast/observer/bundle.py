@@ -7,6 +7,7 @@ import hashlib
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from functools import cache, cached_property
+from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import Refusal
@@ -21,33 +22,39 @@ from holdfast.profiles.stores import KINDS
 # So all profiles whose stores need no extra have the same bundle, and share an observer.
 _ALWAYS = ("httpx", "h11", "h2", "python-jsonpath", "psycopg", "redis")
 _OWN_CODE = ("__init__.py", "old_names.*", "observer/agent/**/*.py", "plugin/__init__.py", "plugin/probe.py")
-_PIECE = 512 * 1024  # bytes; in base64 still below the megabyte that a proxy before an API server often allows
+_CHUNK_BYTES = 512 * 1024  # even in base64, below the 1 MB that a proxy in front of an API server often allows
 
 
 class BundleRejected(ObserverError):
-    """An agent cannot work with the bundle, however often it is sent. The message has the remedy."""
+    """The agent cannot use the code bundle, and sending it again will not help. The message says what to do."""
 
 
 @dataclass(frozen=True)
 class Bundle:
-    """Its digest is part of the observer's name, so teams with different bundles have different observers.
+    """The code and packages that are uploaded to the observer's pods.
 
-    It has the dependencies for every Python that an image may have, since that name comes before any pod.
+    Its digest is part of the observer's name, so teams with different bundles have different observers. That name is
+    needed before any pod exists, so the bundle has the dependencies for every Python version that an image may have.
     """
 
     requires: tuple[str, ...]
 
     @cached_property
     def digest(self) -> str:
-        """Raises Refusal if a package is missing."""
+        """A hash of the bundle's files. Raises `Refusal` if a package is missing."""
         return bootstrap.digest_of(sorted(self.files.items()))
 
     @cached_property
     def files(self) -> Mapping[str, bytes]:
         """The contents by path. Raises Refusal if a package is missing."""
         home = package_dir()
-        code = {file.relative_to(home.parent).as_posix(): file for part in _OWN_CODE for file in home.glob(part)}
-        modules = {module: file for name in store_modules.FILES for module, file in KINDS.beside(name).items()}
+        code: dict[str, Path] = {}
+        for pattern in _OWN_CODE:
+            for file in home.glob(pattern):
+                code[file.relative_to(home.parent).as_posix()] = file
+        modules: dict[str, Path] = {}
+        for name in store_modules.FILES:
+            modules.update(KINDS.beside(name))
         code |= {f"{module.replace('.', '/')}.py": file for module, file in modules.items()}
         return {
             **distributions.pure_files(distributions.needed(self.requires)),
@@ -59,35 +66,40 @@ class Bundle:
     def _archive(self) -> bytes:
         return distributions.zipped(self.files)
 
-    def send(self, needs: Mapping[str, str], post: Callable[[dict[str, Any]], Mapping[str, Any]]) -> None:
-        """Posts it in pieces to a bootstrap that has answered with these `needs`. Raises ObserverError."""
+    def send(self, pod_info: Mapping[str, str], post: Callable[[dict[str, Any]], Mapping[str, Any]]) -> None:
+        """Upload the bundle in chunks with `post`. Raises `ObserverError`.
+
+        `pod_info` has the digest that the pod expects, its Python version and its CPU architecture.
+        """
         try:
-            if needs["digest"] != self.digest:
-                raise BundleRejected("It has restarted, and takes only the code of another version of holdfast.")
-            distributions.needed(self.requires, [distributions.PodPython(needs["python"], needs["machine"])])
+            if pod_info["digest"] != self.digest:
+                raise BundleRejected(
+                    "The observer's pod has restarted, and expects the code of another version of holdfast."
+                )
+            distributions.needed(self.requires, [distributions.PodPython(pod_info["python"], pod_info["machine"])])
         except Refusal as refusal:
             raise BundleRejected(refusal.explanation) from refusal
-        starts = range(0, len(self._archive), _PIECE)
+        starts = range(0, len(self._archive), _CHUNK_BYTES)
         upload = {"archive": hashlib.sha256(self._archive).hexdigest(), "of": len(starts)}
         for number, start in enumerate(starts):
-            data = base64.b64encode(self._archive[start : start + _PIECE]).decode()
+            data = base64.b64encode(self._archive[start : start + _CHUNK_BYTES]).decode()
             if post({**upload, "number": number, "data": data})["complete"]:  # also if another run was quicker
                 return
 
 
 def requirements_of(profiles: Collection[Profile]) -> dict[str, Collection[str]]:
-    """`Kind.requires` of the profiles' stores, by the package that holds the kind."""
+    """Return the pip requirements of each kind of store in the profiles, keyed by that kind's Python package."""
     used = [key for key in KINDS if any(profile.section(key) for profile in profiles)]
     return {KINDS.package_of(key): KINDS[key].requires for key in used if KINDS[key].requires}
 
 
 def demand_clients(profiles: Collection[Profile]) -> None:
-    """Raises Refusal, with the command that installs it, if the client of one of their stores is missing."""
+    """Raise `Refusal`, with the install command, if the client library for one of the profiles' stores is missing."""
     distributions.needed(sorted(set[str]().union(*requirements_of(profiles).values())))
 
 
 def bundle_for(profiles: Collection[Profile]) -> Bundle:
-    """The bundle for the stores of these profiles. A process reads its files once."""
+    """Return the code bundle that the observer needs for these profiles' stores. It is cached for the process."""
     return _bundle(tuple(sorted({*_ALWAYS}.union(*requirements_of(profiles).values()))))
 
 

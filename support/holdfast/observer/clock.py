@@ -10,28 +10,31 @@ _SAMPLES = 8  # the sample with the shortest round trip is used
 
 @dataclass(frozen=True, slots=True)
 class ClockReading:
-    """`theirs = ours + offset`, right to within `uncertainty` seconds either way."""
+    """The offset of a remote clock: `remote = local + offset`, give or take `uncertainty` seconds."""
 
     offset: float
     uncertainty: float
 
-    def to_ours(self, theirs: float) -> float:
-        return theirs - self.offset
+    def to_ours(self, remote_time: float) -> float:
+        """Convert a time on the remote clock to the local clock."""
+        return remote_time - self.offset
 
     def joined(self, later: ClockReading) -> ClockReading:
-        """One reading for the time between two: it covers both, and so the drift between them."""
+        """Return an offset whose uncertainty covers this reading and a later one, and so the drift between them."""
         low = min(self.offset - self.uncertainty, later.offset - later.uncertainty)
         high = max(self.offset + self.uncertainty, later.offset + later.uncertainty)
         return ClockReading((low + high) / 2, (high - low) / 2)
 
 
-def read_clock(ask: Callable[[], float], ours: Callable[[], float], samples: int = _SAMPLES) -> ClockReading:
-    """Samples the remote clock; each reading was taken at some point during its round trip."""
+def read_clock(
+    remote_now: Callable[[], float], local_now: Callable[[], float], samples: int = _SAMPLES
+) -> ClockReading:
+    """Estimate a remote clock's offset from the local one, using the sample with the shortest round trip."""
     best = ClockReading(0.0, float("inf"))
     for _ in range(samples):
-        before = ours()
-        theirs = ask()
-        after = ours()
-        reading = ClockReading(theirs - (before + after) / 2, (after - before) / 2)
+        before = local_now()
+        remote_time = remote_now()
+        after = local_now()
+        reading = ClockReading(remote_time - (before + after) / 2, (after - before) / 2)
         best = min(best, reading, key=lambda candidate: candidate.uncertainty)
     return best

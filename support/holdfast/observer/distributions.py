@@ -35,7 +35,7 @@ class PodPython:
     machine: str  # such as aarch64
 
     def matches(self, marker: Marker, extra: str) -> bool:
-        """Whether a requirement with this environment marker applies."""
+        """Return whether a requirement with this environment marker applies in the pod."""
         environment = {
             "python_version": ".".join(self.version.split(".")[:2]),
             "python_full_version": self.version,
@@ -51,7 +51,7 @@ class PodPython:
         return marker.evaluate(environment)
 
 
-# What a pod may turn out to have, before one has been asked.
+# The interpreters that a pod may have, for use before any pod exists.
 ANY_PYTHON = tuple(PodPython(f"3.{minor}.0", machine) for minor in range(11, 17) for machine in ("x86_64", "aarch64"))
 
 
@@ -69,20 +69,23 @@ class Installed:
 
     @property
     def is_pure(self) -> bool:
+        """Whether the package has no compiled extension modules."""
         return not any(map(_NATIVE.search, self.paths))
 
     def pure_files(self) -> dict[str, bytes]:
-        """Its Python and data files, and the metadata in which it may look up its own version. Raises Refusal."""
+        """Return the package's Python, data and version metadata files by path, without native code. Raises
+        `Refusal`.
+        """
         if not self.paths:
             sentence = f"The package {self.name} cannot be sent to a pod: it is editable, or has no list of its files."
             raise Refusal(sentence, "Install it from a wheel, with pip or uv.", ExitCode.USAGE)
         files = {}
         for path in self.paths:
-            if (
-                path.endswith(_METADATA)
-                if ".dist-info/" in path
-                else not (_NATIVE.search(path) or _UNUSED.search(path))
-            ):
+            if ".dist-info/" in path:
+                is_needed = path.endswith(_METADATA)
+            else:
+                is_needed = not (_NATIVE.search(path) or _UNUSED.search(path))
+            if is_needed:
                 try:
                     with open(f"{self.root}/{path}", "rb", buffering=0) as file:  # quicker than pathlib
                         files[path] = file.readall()
@@ -93,7 +96,7 @@ class Installed:
 
 @cache
 def installed(name: str) -> Installed | None:
-    """The distribution of this name, if there is one."""
+    """Return the locally installed distribution with this name, or None."""
     try:
         distribution = importlib.metadata.distribution(name)
     except importlib.metadata.PackageNotFoundError:
@@ -108,75 +111,94 @@ def installed(name: str) -> Installed | None:
         ",".join(metadata.get_all("Requires-Python") or ()),
         metadata.get_all("Requires-Dist") or (),
         root,
-        [] if re.search(r'"editable":\s*true', origin) else _paths(distribution, root),
+        [] if re.search(r'"editable":\s*true', origin) else _list_files(distribution, root),
         not origin,
     )
 
 
-def _paths(distribution: importlib.metadata.Distribution, root: Path) -> list[str]:
-    """Debian, Fedora and Homebrew remove the list of files, so that pip leaves their packages alone."""
+def _list_files(distribution: importlib.metadata.Distribution, root: Path) -> list[str]:
+    """Return the paths of a distribution's files, relative to `root`.
+
+    Debian, Fedora and Homebrew remove RECORD, so that pip leaves their packages alone. The files are then found by
+    name.
+    """
     if record := distribution.read_text("RECORD"):
         return [row[0] for row in csv.reader(record.splitlines()) if row]
     name = distribution.name.replace("-", "_")
     modules = (distribution.read_text("top_level.txt") or name.lower()).split()
-    code = [file for module in modules for part in (".py", ".*so", "/**/*") for file in root.glob(module + part)]
+    code: list[Path] = []
+    for module in modules:
+        for suffix in (".py", ".*so", "/**/*"):
+            code.extend(root.glob(module + suffix))
     files = [*code, *root.glob(f"{name}-*.dist-info/*")] if code else []
     return [file.relative_to(root).as_posix() for file in files if file.is_file()]
 
 
 def closure(requires: Iterable[str], pythons: Sequence[PodPython]) -> tuple[list[Installed], list[Requirement]]:
-    """What these requirements need on any of the Pythons, but for holdfast itself. Raises Refusal.
+    """Resolve requirements transitively against the local environment, leaving out holdfast itself. Raises `Refusal`.
 
-    Returns the distributions that are installed, and the requirements that all the Pythons have and none fulfils.
+    Return the installed distributions that any of the interpreters needs, and the unmet requirements that all of them
+    have.
     """
     present: dict[str, Installed] = {}
     missing: list[Requirement] = []
     visited: set[tuple[str, str, tuple[PodPython, ...]]] = set()
 
-    def visit(line: str, extra: str, among: tuple[PodPython, ...]) -> None:
-        requirement = _parsed(line)
-        among = tuple(python for python in among if not requirement.marker or python.matches(requirement.marker, extra))
-        if not among or (name := canonicalize_name(requirement.name)) == "holdfast":
+    def visit(line: str, extra: str, targets: tuple[PodPython, ...]) -> None:
+        """Record one requirement as present or missing if it applies to a target, then visit its dependencies."""
+        requirement = _parse_requirement(line)
+        targets = tuple(
+            python for python in targets if not requirement.marker or python.matches(requirement.marker, extra)
+        )
+        if not targets or (name := canonicalize_name(requirement.name)) == "holdfast":
             return
         distribution = installed(name)
         if not distribution or not requirement.specifier.contains(distribution.version, prereleases=True):
             requirement.marker = None
-            missing.extend([requirement] if len(among) == len(pythons) else [])
+            if len(targets) == len(pythons):
+                missing.append(requirement)
             return
         present[name] = distribution
-        for chosen in ("", *sorted(requirement.extras)):
-            if (name, chosen, among) not in visited:
-                visited.add((name, chosen, among))
+        for chosen_extra in ("", *sorted(requirement.extras)):
+            if (name, chosen_extra, targets) not in visited:
+                visited.add((name, chosen_extra, targets))
                 for dependency in distribution.requires:
-                    if chosen or not _is_optional(dependency):
-                        visit(dependency, chosen, among)
+                    if chosen_extra or not _is_optional(dependency):
+                        visit(dependency, chosen_extra, targets)
 
     for line in requires:
         visit(line, "", tuple(pythons))
     return list(present.values()), missing
 
 
-def _parsed(line: str) -> Requirement:
+def _parse_requirement(line: str) -> Requirement:
     try:
         return Requirement(line)
     except InvalidRequirement as error:
-        remedy = 'Write it as pip takes it, such as "pymongo>=4".'
-        raise Refusal(f"{line!r} is no requirement of a package.", remedy, ExitCode.USAGE) from error
+        remedy = 'Use pip\'s syntax, such as "pymongo>=4".'
+        raise Refusal(f"{line!r} is not a valid package requirement.", remedy, ExitCode.USAGE) from error
 
 
 def _is_optional(dependency: str) -> bool:
-    """Whether only an extra asks for it. Most lines are such, and parsing them would take most of the time."""
+    """Return whether a Requires-Dist line applies only to an extra. Most do, and parsing them all would be slow."""
     return re.search(r"(;|\band) *extra *== *\S+$", dependency) is not None and " or " not in dependency
 
 
 def needed(requires: Iterable[str], pythons: Sequence[PodPython] = ANY_PYTHON) -> list[Installed]:
-    """The closure of the requirements. Raises Refusal if none of the Pythons could work with what is installed."""
+    """Return the installed distributions for these requirements, including their dependencies.
+
+    Raises `Refusal` if one is missing, or supports none of the interpreters.
+    """
     present, missing = closure(requires, pythons)
     if missing := [*dict.fromkeys(missing)]:
-        other = None if missing[1:] else installed(canonicalize_name(missing[0].name))
-        has = f"has version {other.version}" if other else "lacks them" if missing[1:] else "lacks it"
-        named = f"package{'s' if missing[1:] else ''} {', '.join(map(str, missing))}"
-        sentence = f"The observer needs the {named}, and the environment that runs holdfast {has}."
+        if len(missing) > 1:
+            noun, problem = "packages", "lacks them"
+        elif other := installed(canonicalize_name(missing[0].name)):
+            noun, problem = "package", f"has version {other.version}"
+        else:
+            noun, problem = "package", "lacks it"
+        names = ", ".join(map(str, missing))
+        sentence = f"The observer needs the {noun} {names}, and the environment that runs holdfast {problem}."
         raise Refusal(sentence, how_to_add(missing), ExitCode.USAGE)
     for distribution in present:
         if not any(SpecifierSet(distribution.python).contains(python.version, prereleases=True) for python in pythons):
@@ -184,20 +206,23 @@ def needed(requires: Iterable[str], pythons: Sequence[PodPython] = ANY_PYTHON) -
                 f"The package {distribution.name} {distribution.version} needs Python {distribution.python}, "
                 f"and the observer's image has {pythons[0].version}."
             )
-            remedy = "Name another image in the profile (observer.image), or install a version that runs there."
+            remedy = "Set observer.image in the profile to another image, or install a version for that Python."
             raise Refusal(sentence, remedy, ExitCode.USAGE)
     return present
 
 
 def pure_files(distributions: Iterable[Installed]) -> dict[str, bytes]:
-    """The files of them all, by their paths in site-packages. Raises Refusal."""
-    return {path: content for distribution in distributions for path, content in distribution.pure_files().items()}
+    """Return the non-native files of all these distributions, by path in site-packages. Raises `Refusal`."""
+    files: dict[str, bytes] = {}
+    for distribution in distributions:
+        files.update(distribution.pure_files())
+    return files
 
 
 def zipped(files: Mapping[str, bytes]) -> bytes:
-    """A reproducible archive, which zipimport can read too, except for namespace packages."""
-    whole = io.BytesIO()
-    with zipfile.ZipFile(whole, "w") as archive:
+    """Return a reproducible zip archive of the files. zipimport can read it, except for namespace packages."""
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
         for path in sorted(files):
             archive.writestr(zipfile.ZipInfo(path), files[path], zipfile.ZIP_DEFLATED)
-    return whole.getvalue()
+    return buffer.getvalue()

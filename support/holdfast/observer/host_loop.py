@@ -1,4 +1,4 @@
-"""The event loop of the agent on the host. It finds a website as a browser does."""
+"""The event loop for the agent on the machine that runs holdfast. It resolves and connects as a browser does."""
 
 from __future__ import annotations
 
@@ -11,24 +11,26 @@ from math import inf
 from typing import Any
 
 _FRESH_S = 1.0  # until a name is looked up again
-_STALE_S = 30.0  # for which its addresses serve while the resolver is silent; a cloud's balancer keeps them for longer
-_OTHER_FAMILY_S = 0.25  # until IPv4 is tried beside IPv6 (RFC 8305)
+_STALE_S = 30.0  # how long to use cached addresses while DNS is down; a cloud load balancer keeps them for longer
+_HAPPY_EYEBALLS_S = 0.25  # until IPv4 is tried beside IPv6 (RFC 8305)
 
 
 @dataclass(slots=True)
-class _Name:
+class _DnsEntry:
     addresses: list[Any] = field(default_factory=list)  # as from getaddrinfo; empty when the resolver knows none
     lookup: asyncio.Future[list[Any]] | None = None  # the latest
-    asked: float = -inf
+    looked_up_at: float = -inf
     unanswered_since: float = inf
 
 
 class HostLoop(asyncio.SelectorEventLoop):
-    """A lookup that hangs, or an IPv6 route that drops every packet, would look like a website that does not answer."""
+    """An event loop with a DNS cache and Happy Eyeballs, so that slow DNS or broken IPv6 do not look like
+    an outage.
+    """
 
     def __init__(self) -> None:
         super().__init__()
-        self._names: dict[tuple[Any, ...], _Name] = {}
+        self._dns_cache: dict[tuple[Any, ...], _DnsEntry] = {}
 
     async def getaddrinfo(
         self,
@@ -40,27 +42,35 @@ class HostLoop(asyncio.SelectorEventLoop):
         proto: int = 0,
         flags: int = 0,
     ) -> list[Any]:
-        """The addresses of the last lookup, at once. Raises gaierror when there are none, or only stale ones."""
-        question, now = (host, port, family, type, proto, flags), self.time()
-        name = self._names.setdefault(question, _Name())
-        if name.lookup is None or (name.lookup.done() and now - name.asked >= _FRESH_S):
-            name.asked, name.unanswered_since = now, min(now, name.unanswered_since)
-            name.lookup = self.run_in_executor(None, socket.getaddrinfo, *question)
-            name.lookup.add_done_callback(partial(_note, name))
-        if not name.addresses:
-            return await asyncio.shield(name.lookup)
-        if now - name.unanswered_since > _STALE_S:
+        """Return cached addresses, refreshing them in the background. Raises gaierror if there are none, or
+        only stale.
+        """
+        arguments, now = (host, port, family, type, proto, flags), self.time()
+        entry = self._dns_cache.setdefault(arguments, _DnsEntry())
+        if entry.lookup is None or (entry.lookup.done() and now - entry.looked_up_at >= _FRESH_S):
+            entry.looked_up_at = now
+            entry.unanswered_since = min(now, entry.unanswered_since)
+            entry.lookup = self.run_in_executor(None, socket.getaddrinfo, *arguments)
+            entry.lookup.add_done_callback(partial(_store_lookup_result, entry))
+        if not entry.addresses:
+            return await asyncio.shield(entry.lookup)
+        if now - entry.unanswered_since > _STALE_S:
             raise socket.gaierror(socket.EAI_AGAIN, f"no answer from DNS for {_STALE_S:g} s")
-        return name.addresses
+        return entry.addresses
 
-    async def create_connection(self, protocol_factory: Any, host: Any = None, port: Any = None, **more: Any) -> Any:
-        """Races only where there are two families: else a dead address of a balancer must show."""
-        if host and len({one[0] for one in await self.getaddrinfo(host, port, type=socket.SOCK_STREAM)}) > 1:
-            more.setdefault("happy_eyeballs_delay", _OTHER_FAMILY_S)
-        return await super().create_connection(protocol_factory, host, port, **more)
+    async def create_connection(self, protocol_factory: Any, host: Any = None, port: Any = None, **options: Any) -> Any:
+        """Connect, racing addresses only if the host has IPv4 and IPv6. Racing would hide a load balancer's
+        dead IP.
+        """
+        if host and len({address[0] for address in await self.getaddrinfo(host, port, type=socket.SOCK_STREAM)}) > 1:
+            options.setdefault("happy_eyeballs_delay", _HAPPY_EYEBALLS_S)
+        return await super().create_connection(protocol_factory, host, port, **options)
 
 
-def _note(name: _Name, lookup: asyncio.Future[list[Any]]) -> None:
+def _store_lookup_result(entry: _DnsEntry, lookup: asyncio.Future[list[Any]]) -> None:
+    """Update the cache entry from a finished DNS lookup. A temporary failure keeps the old addresses."""
     with contextlib.suppress(asyncio.CancelledError):
-        if getattr(error := lookup.exception(), "errno", None) != socket.EAI_AGAIN:
-            name.addresses, name.unanswered_since = [] if error else lookup.result(), inf
+        error = lookup.exception()
+        if getattr(error, "errno", None) != socket.EAI_AGAIN:
+            entry.addresses = [] if error else lookup.result()
+            entry.unanswered_since = inf

@@ -1,4 +1,4 @@
-"""Tells an outage of a website from trouble with the network of the machine that asks it."""
+"""Distinguishes a website's outage from network problems of the machine that runs holdfast."""
 
 from __future__ import annotations
 
@@ -14,65 +14,74 @@ from math import inf
 from holdfast.kube import ApiError
 
 _BEAT_S = 0.5  # between two calls to the API server
-_LATE_S = 0.75  # beyond the quickest beat: TCP repeats a lost SYN after a second
-_SILENT_S = 1.0  # without any answer from the website: no request times out sooner
-_OWN = {errno.ENETDOWN, errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EMFILE, errno.ENFILE, errno.ENOBUFS}
+_LATE_S = 0.75  # beyond the shortest heartbeat interval: TCP resends a lost SYN after a second
+_SILENT_S = 1.0  # shorter gaps between the website's responses are ignored: no request times out sooner
+_LOCAL_ERRNOS = {errno.ENETDOWN, errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EMFILE, errno.ENFILE, errno.ENOBUFS}
 
 
 class HostNetwork:
-    """The API server is the control: when it falls silent together with the website, that says nothing of the website.
+    """Pings the API server as a control. If it stops responding along with the website, the local network is suspect.
 
-    Times are on the suite's monotonic clock.
+    Times are on holdfast's monotonic clock.
     """
 
     def __init__(self, ask_api_server: Callable[[], object]) -> None:
-        self._past = self._lasting = ""  # trouble; a silence that lasts may yet prove to be the website's
-        self._ask, self._over = ask_api_server, threading.Event()
-        self._beats: list[float] = []  # when the API server has answered
-        self._answered = inf  # when the website has last
+        self._confirmed_problem = ""
+        self._ongoing_problem = ""  # may still turn out to be the website's outage
+        self._ping_api_server, self._closed = ask_api_server, threading.Event()
+        self._beats: list[float] = []  # the times of the API server's responses
+        self._last_response = inf  # from the website
 
     @property
     def trouble(self) -> str:
-        """The first since `watch`; empty when there was none."""
-        return self._past or self._lasting
+        """A description of the first local network problem since `watch`, or an empty string."""
+        return self._confirmed_problem or self._ongoing_problem
 
     def watch(self) -> None:
-        """From now on, until `close`."""
+        """Start pinging the API server in a background thread, until `close`."""
         if not self._beats:
-            self._answered = time.monotonic()
-            self._beats.append(self._answered)
+            self._last_response = time.monotonic()
+            self._beats.append(self._last_response)
             threading.Thread(target=self._beat, name="host network", daemon=True).start()
 
     def close(self) -> None:
-        self._over.set()
+        self._closed.set()
 
     def _beat(self) -> None:
-        while not self._over.wait(_BEAT_S):
+        """Ping the API server twice a second until `close`, and record when it responds."""
+        while not self._closed.wait(_BEAT_S):
             with contextlib.suppress(ApiError):
-                self._ask()
+                self._ping_api_server()
                 self._beats.append(time.monotonic())
 
     def answered(self, at: float) -> None:
-        """The website has sent a response, whichever; or the observation has ended."""
-        self._past, self._lasting = self._past or self._shared_silence(at), ""
-        self._answered = max(self._answered, at)
+        """Record that the website sent any response at this time, or that the observation ended then."""
+        self._confirmed_problem = self._confirmed_problem or self._describe_shared_outage(at)
+        self._ongoing_problem = ""
+        self._last_response = max(self._last_response, at)
 
-    def _shared_silence(self, until: float) -> str:
-        seconds = until - self._answered
-        if seconds > _SILENT_S and 2 * _unanswered([*self._beats], time.monotonic(), self._answered, until) > seconds:
-            return f"neither the website nor the API server answered it for {seconds:.0f} s"
+    def _describe_shared_outage(self, until: float) -> str:
+        """Return a message if the API server was also silent for most of the website's current outage, or ""."""
+        seconds = until - self._last_response
+        if (
+            seconds > _SILENT_S
+            and 2 * _seconds_without_heartbeat([*self._beats], time.monotonic(), self._last_response, until) > seconds
+        ):
+            return f"neither the website nor the API server responded for {seconds:.0f} s"
         return ""
 
     def failed(self, at: float, error: str) -> None:
-        """A request has got no response. A name with several addresses has an error for each."""
-        numbers = [int(one) for one in re.findall(r"\[Errno (-?\d+)\]", error)]  # those of DNS are negative
-        if self._beats and at > self._beats[0] and numbers and all(one < 0 or one in _OWN for one in numbers):
-            self._past = self._past or f"it could not send a request ({error})"
-        self._lasting = self._shared_silence(at)
+        """Record a request without a response. It is a local problem if all errnos in `error` are local or
+        from DNS.
+        """
+        errnos = [int(code) for code in re.findall(r"\[Errno (-?\d+)\]", error)]  # those of DNS are negative
+        if self._beats and at > self._beats[0] and errnos and all(code < 0 or code in _LOCAL_ERRNOS for code in errnos):
+            self._confirmed_problem = self._confirmed_problem or f"it could not send a request ({error})"
+        self._ongoing_problem = self._describe_shared_outage(at)
 
 
-def _unanswered(beats: Sequence[float], now: float, since: float, until: float) -> float:
-    """The seconds between `since` and `until` in which the next beat was late."""
+def _seconds_without_heartbeat(beats: Sequence[float], now: float, since: float, until: float) -> float:
+    """Return how many seconds between `since` and `until` fall into unusually long gaps between heartbeats."""
     usual = min((later - earlier for earlier, later in pairwise(beats)), default=_BEAT_S)
     late = ((earlier, later) for earlier, later in pairwise([*beats, now]) if later - earlier > usual + _LATE_S)
     return sum(max(0.0, min(later, until) - max(earlier, since)) for earlier, later in late)

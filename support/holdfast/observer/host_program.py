@@ -19,20 +19,22 @@ from holdfast.observer.agent.runs import Runs
 from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.host_loop import HostLoop
 
-_OPEN_FILES = 4096  # every request that hangs has a socket; macOS allows 256 unless asked
+_OPEN_FILES = 4096  # every hanging request holds a socket, and the default limit on macOS is 256
 
 
 async def _serve(folder: Path) -> None:
+    """Read the token from stdin, print the port, and serve the agent's API until stdin closes or SIGTERM arrives."""
     loop, parent = asyncio.get_running_loop(), asyncio.StreamReader()
     loop.add_signal_handler(signal.SIGTERM, parent.feed_eof)
     await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(parent), sys.stdin)
     if token := (await parent.readline()).decode().strip():
-        listening = await AgentServer(Runs(folder), "", token).serve("127.0.0.1", 0)
-        os.write(1, b"%d\n" % listening.sockets[0].getsockname()[1])
+        server = await AgentServer(Runs(folder), "", token).serve("127.0.0.1", 0)
+        os.write(1, b"%d\n" % server.sockets[0].getsockname()[1])
         await parent.read()
 
 
 def main() -> None:
+    """Run the agent with a temporary folder for its journals, and remove that folder on exit."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     with contextlib.suppress(OSError, ValueError):
         resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, _OPEN_FILES), hard))
@@ -41,7 +43,7 @@ def main() -> None:
         HostLoop().run_until_complete(_serve(folder))
     finally:
         shutil.rmtree(folder, ignore_errors=True)
-        os._exit(0)  # lookups that hang must not keep the process
+        os._exit(0)  # a normal exit would wait for hanging DNS lookups
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The namespace `holdfast`, and the names and marks of what is installed in it."""
+"""The namespace `holdfast`, and the names, labels and annotations of what is installed in it."""
 
 from __future__ import annotations
 
@@ -16,33 +16,33 @@ NAMESPACE = "holdfast"
 MANAGED = ownership.MANAGED
 ROLE = "holdfast.dev/role"
 INSTANCE = "holdfast.dev/instance"  # the label on a workload, its pods and what they need: the workload's name
-USER = "users.holdfast.dev/"  # before a profile's namespace: the annotation on what that profile uses
+USER = "users.holdfast.dev/"  # annotation prefix, followed by the namespace of a profile that uses the object
 JANITOR = "holdfast.dev/janitor"  # on a run's Lease: the annotation that names its janitor
-OLD_JANITOR, OLD_OBSERVER = "janitor", "observer"  # the only ones of earlier releases
+OLD_JANITOR, OLD_OBSERVER = "janitor", "observer"  # the workloads' fixed names in earlier releases
 # What the strictest namespaces demand of each container (Pod Security Standard "restricted").
 RESTRICTED: Json = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
-REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
-OTHER_IMAGE = "if it is about the image, name another in `observer.image`"  # a remedy
-_EARLY = "looking up service account"  # a new namespace has none yet: its controller tries again
-_GONE_S = 120.0  # for a deleted namespace to go
+REFUSED_S = 5.0  # time without a pod before looking for a rejection; a controller needs about a second
+OTHER_IMAGE = "if the policy rejects the image, set another in `observer.image`"
+_NO_SERVICE_ACCOUNT_YET = "looking up service account"  # normal in a new namespace; the controller retries
+_DELETION_TIMEOUT_S = 120.0
 
 
 class NotInstalled(ExplainedError):
-    """A workload of the suite did not become ready; nothing is known of the system under test."""
+    """One of holdfast's own workloads did not become ready. This says nothing about the system under test."""
 
 
 class CannotRun(NotInstalled, Skipped):
-    """This cluster does not let a workload of the suite run, so what needs it is skipped."""
+    """The cluster does not let one of holdfast's workloads run, so the scenarios that need it are skipped."""
 
 
-def denied(role: str, words: str) -> CannotRun:
-    """For the observer or the janitor, with the words of admission control."""
-    return CannotRun(str(not_admitted(f"the suite's {role}", words, NAMESPACE, OTHER_IMAGE)))
+def denied(role: str, message: str) -> CannotRun:
+    """Return the error for an observer or janitor (`role`) that admission control has rejected with this message."""
+    return CannotRun(str(not_admitted(f"holdfast's {role}", message, NAMESPACE, OTHER_IMAGE)))
 
 
 def ensure_namespace(cluster: Cluster) -> None:
-    """Makes it if it is missing, also after an uninstall that has just deleted it. Raises ApiError, NotInstalled."""
-    deadline = Deadline(_GONE_S)
+    """Create the namespace `holdfast` if needed, after any pending deletion. Raises `ApiError` or `NotInstalled`."""
+    deadline = Deadline(_DELETION_TIMEOUT_S)
     try:
         while "deletionTimestamp" in cluster.get("namespaces", NAMESPACE)["metadata"]:
             if deadline.over:
@@ -55,7 +55,7 @@ def ensure_namespace(cluster: Cluster) -> None:
 
 
 def has_namespace(cluster: Cluster, name: str = NAMESPACE) -> bool:
-    """Whether it is there and is not being deleted; also if the account may not look. Raises ApiError."""
+    """Return whether the namespace exists and is not terminating; True if RBAC forbids checking. Raises `ApiError`."""
     try:
         return "deletionTimestamp" not in cluster.get("namespaces", name)["metadata"]
     except NotFound:
@@ -65,11 +65,15 @@ def has_namespace(cluster: Cluster, name: str = NAMESPACE) -> bool:
 
 
 def why_refused(cluster: Cluster, owner: Json) -> str:
-    """The API server's message if it rejects the pods of a workload or Job; else empty."""
+    """Return the API server's reason for rejecting the pods of a workload or Job, or an empty string."""
     conditions = owner.get("status", {}).get("conditions", [])
-    told = [one for one in conditions if one["type"] == "ReplicaFailure" and one["status"] == "True"]
+    failures = [
+        condition for condition in conditions if condition["type"] == "ReplicaFailure" and condition["status"] == "True"
+    ]
     # A DaemonSet or a Job has no such condition, only events.
     fields = f"involvedObject.uid={owner['metadata']['uid']},reason=FailedCreate"
-    told += sorted(cluster.list("events", NAMESPACE, fields=fields), key=lambda one: str(one.get("lastTimestamp")))
-    words = str(told[-1]["message"]).rpartition("Error creating: ")[2] if told else ""
-    return "" if _EARLY in words else words
+    failures += sorted(
+        cluster.list("events", NAMESPACE, fields=fields), key=lambda event: str(event.get("lastTimestamp"))
+    )
+    message = str(failures[-1]["message"]).rpartition("Error creating: ")[2] if failures else ""
+    return "" if _NO_SERVICE_ACCOUNT_YET in message else message

@@ -1,6 +1,6 @@
 """One installed version of the observer or the janitor, which all profiles with that version and image share.
 
-Each profile's namespace is an annotation on the workload. The last one that leaves takes the workload away.
+Its users are the profiles' namespaces, each recorded in an annotation. The last user to leave removes the workload.
 """
 
 from __future__ import annotations
@@ -18,54 +18,59 @@ from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, USER
 
 DAEMONSETS = "daemonsets"
-_NOWHERE = "none.invalid"  # no node's name: an affinity must have a term
-_TRIES = 10  # of a write that others' writes overtake
+_NOWHERE = "none.invalid"  # matches no node; an affinity must have at least one term
+_CONFLICT_TRIES = 10
 Users = Mapping[str, Collection[str]]  # a profile's namespace -> the nodes on which it needs the workload
 
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """A DaemonSet or Deployment in the namespace `holdfast`. Everything raises ApiError."""
+    """A DaemonSet or Deployment in the namespace `holdfast`. Its methods may raise `ApiError`."""
 
     cluster: Cluster
     kind: str  # "daemonsets" or "deployments"
     name: str
 
     def read(self) -> Json | None:
+        """Return the workload's object, or None if it does not exist."""
         return find(self.cluster, self.kind, self.name, NAMESPACE) or None
 
     def pods(self) -> list[Json]:
         return self.cluster.list("pods", NAMESPACE, f"{INSTANCE}={self.name}")
 
     def works(self) -> bool:
+        """Return whether at least one of the workload's pods is Ready."""
         return any(map(is_ready, self.pods()))
 
     def objects(self) -> list[tuple[str, str]]:
-        """Kind and name of the workload, then of all that may have been made for it."""
-        token = f"{self.name}-token"
-        own = [("secrets", token), ("configmaps", token)] if self.kind == DAEMONSETS else []
-        rbac = [] if self.kind == DAEMONSETS else [("rolebindings", self.name), ("roles", self.name)]
-        return [(self.kind, self.name), ("configmaps", self.name), *own, *rbac]
+        """Return (kind, name) of the workload, followed by every object that may have been created for it."""
+        if self.kind == DAEMONSETS:
+            token = f"{self.name}-token"
+            related = [("secrets", token), ("configmaps", token)]
+        else:
+            related = [("rolebindings", self.name), ("roles", self.name)]
+        return [(self.kind, self.name), ("configmaps", self.name), *related]
 
     def join(self, users: Users, *, shrink: bool, also: Collection[str] = (), without: Collection[str] = ()) -> None:
-        """Runs it for these users, too; a DaemonSet on the nodes of all its users and on `also`, but not `without`.
+        """Register namespaces as users of the shared workload, and start its pods.
 
-        Unless `shrink`, it stays on every other node that it has. No pod that stays is restarted.
+        A DaemonSet runs on all its users' nodes and on `also`, but not on `without`. With `shrink`, it is removed from
+        all other nodes. The remaining pods are not restarted.
         """
-        notes = {f"{USER}{name}": ",".join(sorted({*nodes} - {*without})) for name, nodes in users.items()}
-        self._change(notes, shrink=shrink, also=also, without=without)
+        annotations = {f"{USER}{name}": ",".join(sorted({*nodes} - {*without})) for name, nodes in users.items()}
+        self._update_users_and_nodes(annotations, shrink=shrink, also=also, without=without)
 
     def leave(self, namespaces: Collection[str], *, shrink: bool) -> None:
-        """Takes these users off it."""
-        self._change({f"{USER}{name}": None for name in namespaces}, shrink=shrink)
+        """Unregister these namespaces as users. With `shrink`, also vacate the nodes that no user needs any more."""
+        self._update_users_and_nodes({f"{USER}{name}": None for name in namespaces}, shrink=shrink)
 
     def stop(self) -> None:
-        """Ends its pods, which is all that an account without the right to delete it can do."""
+        """Scale the workload to no pods. This is the fallback for an account that may not delete it."""
         with contextlib.suppress(NotFound):
             self.cluster.patch(self.kind, self.name, {"spec": stopped(self.kind)}, NAMESPACE)
 
     def remove(self) -> None:
-        """Deletes what the account may, and stops it otherwise."""
+        """Delete the workload and its objects as far as RBAC permits. If it cannot be deleted, stop its pods."""
         for kind, name in self.objects():
             try:
                 delete_owned(self.cluster, kind, name, NAMESPACE)
@@ -73,77 +78,84 @@ class Instance:
                 if kind == self.kind:
                     self.stop()
 
-    def _change(
+    def _update_users_and_nodes(
         self,
-        notes: Mapping[str, str | None],
+        annotations: Mapping[str, str | None],
         *,
         shrink: bool,
         also: Collection[str] = (),
         without: Collection[str] = (),
     ) -> None:
-        for attempt in range(1, _TRIES + 1):
-            found = self.cluster.get(self.kind, self.name, NAMESPACE)
-            before = found["metadata"].get("annotations") or {}
-            after = {key: value for key, value in {**before, **notes}.items() if value is not None}
+        """Patch the user annotations (None removes one), and adjust nodes or replicas to match. Retry on conflicts."""
+        for attempt in range(1, _CONFLICT_TRIES + 1):
+            workload = self.cluster.get(self.kind, self.name, NAMESPACE)
+            before = workload["metadata"].get("annotations") or {}
+            after = {key: value for key, value in {**before, **annotations}.items() if value is not None}
             if self.kind == DAEMONSETS:
-                needed = {node for some in users_of({"metadata": {"annotations": after}}).values() for node in some}
-                nodes = {*needed, *also, *(() if shrink else nodes_of(found))} - {*without}
-                spec = {} if nodes == nodes_of(found) else _on(nodes)
+                nodes = set(also).union(*users_of({"metadata": {"annotations": after}}).values())
+                if not shrink:
+                    nodes |= nodes_of(workload)
+                nodes -= set(without)
+                spec = {} if nodes == nodes_of(workload) else _node_affinity_patch(nodes)
             else:
-                spec = {"replicas": 1} if any(value is not None for value in notes.values()) else {}
-                spec = {} if spec.items() <= found["spec"].items() else spec
+                is_joining = any(value is not None for value in annotations.values())
+                spec = {"replicas": 1} if is_joining and workload["spec"].get("replicas") != 1 else {}
             if after == before and not spec:
                 return
-            # Only the nodes are computed from what was read.
-            version = {"resourceVersion": found["metadata"]["resourceVersion"]} if self.kind == DAEMONSETS else {}
+            # Only a DaemonSet's nodes depend on what was read, so only it needs optimistic locking.
+            version = {"resourceVersion": workload["metadata"]["resourceVersion"]} if self.kind == DAEMONSETS else {}
             try:
-                change = {"metadata": {**version, "annotations": notes}, "spec": spec}
+                change = {"metadata": {**version, "annotations": annotations}, "spec": spec}
                 self.cluster.patch(self.kind, self.name, change, NAMESPACE)
             except Conflict:
-                if attempt == _TRIES:
+                if attempt == _CONFLICT_TRIES:
                     raise
             else:
                 return
 
 
 def installed(cluster: Cluster, kind: str, role: str) -> list[Json]:
-    """Every version of a workload; for an account that may not list them, those with pods that it may read."""
-    chosen = f"{ROLE}={role},{INSTANCE}"
+    """Return every installed version of the observer or janitor. If RBAC forbids listing, find them by their pods."""
+    selector = f"{ROLE}={role},{INSTANCE}"
     try:
-        return cluster.list(kind, NAMESPACE, chosen)
+        return cluster.list(kind, NAMESPACE, selector)
     except Forbidden:
-        names = {pod["metadata"]["labels"][INSTANCE] for pod in cluster.list("pods", NAMESPACE, chosen)}
+        names = {pod["metadata"]["labels"][INSTANCE] for pod in cluster.list("pods", NAMESPACE, selector)}
     with contextlib.suppress(Forbidden):
-        return [found for name in sorted(names) if (found := Instance(cluster, kind, name).read())]
+        return [workload for name in sorted(names) if (workload := Instance(cluster, kind, name).read())]
     return []
 
 
 def users_of(body: Json) -> dict[str, list[str]]:
-    """The namespaces of the profiles that use a workload or hold a Lease, each with its nodes."""
-    notes = body["metadata"].get("annotations") or {}
+    """Return the namespaces that are annotated as users of a workload or Lease, each with the nodes that it needs."""
+    annotations = body["metadata"].get("annotations") or {}
     return {
         key.removeprefix(USER): [node for node in nodes.split(",") if node]
-        for key, nodes in notes.items()
+        for key, nodes in annotations.items()
         if key.startswith(USER)
     }
 
 
 def nodes_of(body: Json) -> set[str]:
-    """The nodes that the affinity of a DaemonSet, or of one of its pods, names."""
+    """Return the node names in the node affinity of a DaemonSet, or of one of its pods."""
     spec = body["spec"].get("template", body)["spec"]
     required = (
         spec.get("affinity", {}).get("nodeAffinity", {}).get("requiredDuringSchedulingIgnoredDuringExecution", {})
     )
-    fields = [one for term in required.get("nodeSelectorTerms", []) for one in term.get("matchFields", [])]
-    return {name for one in fields for name in one["values"]} - {_NOWHERE}
+    names: set[str] = set()
+    for term in required.get("nodeSelectorTerms", []):
+        for requirement in term.get("matchFields", []):
+            names.update(requirement["values"])
+    return names - {_NOWHERE}
 
 
 def stopped(kind: str) -> Json:
-    """The part of a workload's spec with which it has no pods."""
-    return _on(()) if kind == DAEMONSETS else {"replicas": 0}
+    """Return the spec patch that leaves a DaemonSet or Deployment without pods."""
+    return _node_affinity_patch(()) if kind == DAEMONSETS else {"replicas": 0}
 
 
-def _on(nodes: Collection[str]) -> Json:
+def _node_affinity_patch(nodes: Collection[str]) -> Json:
+    """Return the spec patch that restricts a DaemonSet to exactly these nodes."""
     names = sorted(nodes) or [_NOWHERE]  # a term takes one name
     terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]} for name in names]
     affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}}

@@ -1,4 +1,7 @@
-"""One run of two agents, one in the cluster and one on the host, read as one journal on the clock of the first."""
+"""Runs probes both in the cluster and on the host (the machine that runs holdfast), and merges their journals.
+
+The merged journal uses the clock of the agent in the cluster.
+"""
 
 from __future__ import annotations
 
@@ -17,142 +20,178 @@ from holdfast.observer.plan import ProbePlan
 from holdfast.observer.run import AgentLine, ObserverError, ProbeRun
 
 _MOST_FROM_HOST = 100.0  # requests per second: each has a new connection, and a NAT has few ports
-_TIMES = (
-    "at",
-    "deadline",
-    "planned",
-    "start",
-    "sent",
-    "end",
-    "slowed_at",
-    "raised_at",
-)  # the fields of a line that are moments
+_TIME_FIELDS = ("at", "deadline", "planned", "start", "sent", "end", "slowed_at", "raised_at")
 _WITHIN_S = 10.0
 _SUSPENDED_S = 2.0  # by which the cluster's clock has gained on the host's: more than two clocks drift in a run
-_FORBIDDEN, _BLOCKED = 403, 10  # so many of these answers in a row are a block
+_FORBIDDEN = 403
+_BLOCKED_STREAK = 10  # this many 403s in a row mean that the host is blocked
 
 Line = dict[str, Any]
 
 
 def joined(run: ProbeRun, host: HostAgent, plan: ProbePlan, network: HostNetwork) -> ProbeRun:
-    """Starts the plan on the host. What is returned takes the place of `run`. Raises ObserverError."""
+    """Start `plan` on the local agent, and return a run that merges it with the in-cluster `run`.
+
+    Use the result instead of `run` from now on. Raises `ObserverError`.
+    """
     clock = host.clock()
     host.call("POST", "runs", plan.body(run.name), _WITHIN_S)
-    rates = {one.name: one.rate for one in plan.probes}
+    rates = {probe.name: probe.rate for probe in plan.probes}
     # One shift for the whole run: a downtime is a difference of two moments of one agent, and stays exact.
-    outer = _Side(host, shift=run.clock.offset - clock.offset, rates=rates)
-    return ProbeRun(run.name, _Both(_Side(run.agent), outer, host, network, run.clock), _WITHIN_S, private=run.private)
+    host_reader = _JournalReader(host, shift=run.clock.offset - clock.offset, rates=rates)
+    return ProbeRun(
+        run.name,
+        _MergedAgents(_JournalReader(run.agent), host_reader, host, network, run.clock),
+        _WITHIN_S,
+        private=run.private,
+    )
 
 
 @dataclass(slots=True)
-class _Side:
+class _JournalReader:
+    """Reads one agent's journal incrementally, and shifts its times to the common clock."""
+
     agent: AgentLine
-    shift: float = 0.0  # seconds to add to its moments
+    shift: float = 0.0  # seconds to add to its times
     rates: dict[str, float] = field(default_factory=dict)
-    read: int = 0  # bytes
-    marks: list[str] = field(default_factory=list)  # those among its lines
+    bytes_read: int = 0
+    marks: list[str] = field(default_factory=list)  # the names of the marks read so far
     end: Line | None = None
 
-    def more(self, run: str, within: float) -> list[Line]:
-        piece = b"" if self.end else self.agent.lines(run, self.read, within)
-        self.read += len(piece)
-        lines = map(json.loads, piece.splitlines())
-        return [one | {name: one[name] + self.shift for name in _TIMES if one.get(name) is not None} for one in lines]
+    def read_more(self, run: str, within: float) -> list[Line]:
+        """Return the next journal lines of the named run, with their times shifted."""
+        chunk = b"" if self.end else self.agent.lines(run, self.bytes_read, within)
+        self.bytes_read += len(chunk)
+        lines: list[Line] = [json.loads(text) for text in chunk.splitlines()]
+        for line in lines:
+            for name in _TIME_FIELDS:
+                if line.get(name) is not None:
+                    line[name] += self.shift
+        return lines
 
 
-class _Both:
-    """An AgentLine. Marks, brake and stop reach both agents, and they share the pace that is allowed."""
+class _MergedAgents:
+    """Presents two agents as one `AgentLine`. Commands reach both, and the allowed rate is split between them."""
 
-    def __init__(self, inner: _Side, outer: _Side, host: HostAgent, network: HostNetwork, clock: ClockReading) -> None:
-        self.node = inner.agent.node
-        self._inner, self._outer, self._host, self._network, self._clock = inner, outer, host, network, clock
-        self._steady = sum(outer.rates.values())
-        self._unsent: list[Line] = []
+    def __init__(
+        self,
+        cluster_reader: _JournalReader,
+        host_reader: _JournalReader,
+        host: HostAgent,
+        network: HostNetwork,
+        clock: ClockReading,
+    ) -> None:
+        self.node = cluster_reader.agent.node
+        self._in_cluster, self._on_host, self._host, self._network, self._clock = (
+            cluster_reader,
+            host_reader,
+            host,
+            network,
+            clock,
+        )
+        self._host_rate = sum(host_reader.rates.values())
+        self._pending_lines: list[Line] = []
         self._ended = False
-        self._found = ""  # a doubt that is not about the host's network
-        self._forbidden, self._forbidden_inside = 0, False
+        self._other_doubt = ""  # a doubt that is not about the host's network
+        self._host_403_streak, self._cluster_got_403 = 0, False
         self._marks: list[Line] = []  # held back until the host's lines before them have been read, too
 
     def clock(self) -> ClockReading:
-        return self._inner.agent.clock()
+        return self._in_cluster.agent.clock()
 
     def sources(self) -> list[tuple[AgentLine, int]]:
-        """See ProbeRun."""
-        return [(side.agent, side.read) for side in (self._inner, self._outer)]
+        """Return each underlying agent, with the number of journal bytes read from it."""
+        return [(reader.agent, reader.bytes_read) for reader in (self._in_cluster, self._on_host)]
 
     def call(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> dict[str, Any]:
-        """The host first: the cluster's mark is the one that counts, and the nearer to the fault."""
-        own = body
+        """Send a command to both agents, and return the in-cluster agent's response.
+
+        That agent is called last, because its marks are the ones that count, and should be closest to the fault.
+        """
+        host_body = body
         if path.endswith("/pace") and body:
-            share = max(self._steady, min(body["most"] / 2, _MOST_FROM_HOST))
-            own, body = body | {"most": share}, body | {"most": max(0.0, body["most"] - share)}
+            share = max(self._host_rate, min(body["most"] / 2, _MOST_FROM_HOST))
+            host_body, body = body | {"most": share}, body | {"most": max(0.0, body["most"] - share)}
         if path.endswith("/mark"):
             self._network.watch()
-        with self._unless_lost():
-            self._host.call(method, path, own, within)
-        return self._inner.agent.call(method, path, body, within)
+        with self._tolerate_dead_host_agent():
+            self._host.call(method, path, host_body, within)
+        return self._in_cluster.agent.call(method, path, body, within)
 
     def lines(self, run: str, start: int, within: float) -> bytes:
-        """The lines that have not been returned yet."""
-        del start  # each agent has its own
-        self._take(run, self._inner, within)
-        with self._unless_lost():
-            self._take(run, self._outer, within)
-        lines, self._unsent = [*self._unsent, *self._of_both()], []
-        return b"".join(json.dumps(one).encode() + b"\n" for one in lines)
+        """Return the merged journal lines that have not been returned yet."""
+        del start  # each reader tracks its own offset
+        self._read_new_lines(run, self._in_cluster, within)
+        with self._tolerate_dead_host_agent():
+            self._read_new_lines(run, self._on_host, within)
+        lines, self._pending_lines = [*self._pending_lines, *self._release_joint_events()], []
+        return b"".join(json.dumps(line).encode() + b"\n" for line in lines)
 
-    def _take(self, run: str, side: _Side, within: float) -> None:
-        for line in side.more(run, within):
-            event, outer = line["event"], side is self._outer
+    def _read_new_lines(self, run: str, reader: _JournalReader, within: float) -> None:
+        """Queue one agent's new journal lines for the merged journal. If it made an emergency stop, stop the other."""
+        for line in reader.read_more(run, within):
+            event, from_host = line["event"], reader is self._on_host
             if "rates" in line:
-                side.rates = line["rates"]
-                line["rates"] = self._inner.rates | self._outer.rates
+                reader.rates = line["rates"]
+                line["rates"] = self._in_cluster.rates | self._on_host.rates
             if event == "paced":
-                line["of"] = list(side.rates)
-            self._look_for_doubt(line, outer=outer)
+                line["of"] = list(reader.rates)
+            self._check_reliability(line, from_host=from_host)
             if event == "end":
-                side.end = line
+                reader.end = line
             elif event == "mark":
-                side.marks.append(line["name"])
-                self._marks += [] if outer else [line]
-            elif not (outer and event == "begin"):
-                self._unsent.append(line)
+                reader.marks.append(line["name"])
+                if not from_host:
+                    self._marks.append(line)
+            elif not (from_host and event == "begin"):
+                self._pending_lines.append(line)
             if event == "braked":  # both load the same target
+                other = self._in_cluster if from_host else self._on_host
                 with contextlib.suppress(ObserverError):
-                    (self._inner if outer else self._outer).agent.call("POST", f"runs/{run}/stop", {}, within)
+                    other.agent.call("POST", f"runs/{run}/stop", {}, within)
 
-    def _look_for_doubt(self, line: Line, *, outer: bool) -> None:
+    def _check_reliability(self, line: Line, *, from_host: bool) -> None:
+        """Check a journal line for signs that the host's measurements are unreliable, and queue a `doubt`
+        event if so.
+        """
         before = self._doubt
-        if outer:
-            self._tell_network(line)
-        self._found = self._found or self._blocked(line, outer=outer) or ("" if outer else self._suspended(line))
+        if from_host:
+            self._update_network_monitor(line)
+        if not self._other_doubt:
+            self._other_doubt = self._detect_firewall_block(line, from_host=from_host)
+        if not self._other_doubt and not from_host:
+            self._other_doubt = self._detect_suspension(line)
         if self._doubt != before:
-            self._unsent.append({"event": "doubt", "reason": self._doubt})
+            self._pending_lines.append({"event": "doubt", "reason": self._doubt})
 
-    def _suspended(self, line: Line) -> str:
-        """The host's clock stands still meanwhile, so its lines show no gap. The cluster's seem to lie ahead."""
+    def _detect_suspension(self, line: Line) -> str:
+        """Return a message if the host has been asleep, or an empty string.
+
+        Its clock stops during sleep, so its own journal has no gap, but the cluster's lines seem to be from the future.
+        """
         ahead = self._clock.to_ours(line.get("at") or line.get("end") or -inf) - time.monotonic()
         if ahead <= _SUSPENDED_S + self._clock.uncertainty:
             return ""
         return "the machine that runs holdfast was suspended, and sent no request meanwhile: keep it awake"
 
-    def _blocked(self, line: Line, *, outer: bool) -> str:
-        """A firewall's rate limit answers 403 for minutes, to this one client."""
+    def _detect_firewall_block(self, line: Line, *, from_host: bool) -> str:
+        """Return a message if only the host keeps getting HTTP 403, as from a firewall's rate limit, or ""."""
         if not line.get("status"):
             return ""
         forbidden = line["status"] == _FORBIDDEN and line["outcome"] != "ok"
-        if outer:
-            self._forbidden = self._forbidden + 1 if forbidden else 0
+        if from_host:
+            self._host_403_streak = self._host_403_streak + 1 if forbidden else 0
         else:
-            self._forbidden_inside |= forbidden
-        if self._forbidden < _BLOCKED or self._forbidden_inside:
+            self._cluster_got_403 |= forbidden
+        if self._host_403_streak < _BLOCKED_STREAK or self._cluster_got_403:
             return ""
         return (
-            "only the machine that runs holdfast was answered with 403, as by a firewall's rate limit: "
-            "exempt its address there, or lower most_per_second in the profile"
+            "only the machine that runs holdfast got HTTP 403, probably from a firewall's rate limit: "
+            "exempt its address in the firewall, or lower most_per_second in the profile"
         )
 
-    def _tell_network(self, line: Line) -> None:
+    def _update_network_monitor(self, line: Line) -> None:
+        """Report a response, a failure or the end from the host's journal to the monitor of the host's network."""
         if line["event"] == "end":
             self._network.answered(self._clock.to_ours(line["at"]))
             self._network.close()
@@ -163,29 +202,33 @@ class _Both:
 
     @property
     def _doubt(self) -> str:
-        if self._found or not self._network.trouble:
-            return self._found
+        """Why the host's measurements cannot be trusted, or an empty string if they can."""
+        if self._other_doubt or not self._network.trouble:
+            return self._other_doubt
         return (
-            f"the machine that runs holdfast had network trouble of its own: {self._network.trouble}; "
-            "run it again, or from a machine with a steady connection"
+            f"the machine that runs holdfast had network problems: {self._network.trouble}; "
+            "run the test again, or use a machine with a stable connection"
         )
 
-    def _of_both(self) -> Iterator[Line]:
-        """Marks and the end, once both agents have come so far."""
-        while self._marks and (self._outer.end or self._marks[0]["name"] in self._outer.marks):
+    def _release_joint_events(self) -> Iterator[Line]:
+        """Yield the held-back marks and the end event, once both agents' journals have reached them."""
+        while self._marks and (self._on_host.end or self._marks[0]["name"] in self._on_host.marks):
             yield self._marks.pop(0)
-        if self._inner.end and self._outer.end and not self._ended:
+        if self._in_cluster.end and self._on_host.end and not self._ended:
             self._ended = True
-            reasons = (self._inner.end["reason"], self._outer.end["reason"], self._doubt or "over")
-            yield self._inner.end | {"reason": next((one for one in reasons if one != "over"), "over")}
+            reasons = (self._in_cluster.end["reason"], self._on_host.end["reason"], self._doubt or "over")
+            yield self._in_cluster.end | {"reason": next((reason for reason in reasons if reason != "over"), "over")}
 
     @contextlib.contextmanager
-    def _unless_lost(self) -> Iterator[None]:
+    def _tolerate_dead_host_agent(self) -> Iterator[None]:
+        """Suppress an `ObserverError` if the local agent's process has died, and record that in the journal
+        instead.
+        """
         try:
             yield
         except ObserverError:
             if not self._host.has_ended:
                 raise
-            if not self._outer.end:
-                self._outer.end = {"reason": "its process on the machine that runs holdfast has died"}
-                self._unsent.append({"event": "doubt", **self._outer.end})
+            if not self._on_host.end:
+                self._on_host.end = {"reason": "the observer's process on the machine that runs holdfast has died"}
+                self._pending_lines.append({"event": "doubt", **self._on_host.end})

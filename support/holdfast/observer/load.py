@@ -1,6 +1,6 @@
 """Open-loop load from inside the cluster: vegeta in a Job, which logs each request as a probe attempt.
 
-The Job has a deadline and a TTL, so it goes away with its Secret even if the suite dies. A rate too high for one pod is
+The Job has a deadline and a TTL, so it goes away with its Secret even if holdfast dies. A rate too high for one pod is
 split over several, whose requests are judged together.
 """
 
@@ -11,6 +11,7 @@ import math
 import secrets
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 
 from holdfast.kube import Json
 from holdfast.kube.admission import admitting, denial, not_admitted
@@ -26,14 +27,14 @@ from holdfast.verdicts.verdict import Verdict
 
 ROLE = "load"
 WHAT = "the load generator"  # in messages
-_START_S = 60.0  # seconds that the pod may need until its first request: placing it, starting it
-_KEPT_S = 600  # seconds for which a finished Job stays readable before it removes itself
-# Seconds by which requests may begin late (99 %). The load is judged by how much of it was answered, not by the times
-# of its single requests (the observer's are), so it may be later than half a slot as long as demand comes evenly.
-_LATEST_S = 0.25
-_ANSWERED = 0.99  # share of the requests that must be answered
-_LOGGED = 35_000  # requests of one pod: a node keeps 10 MiB of its log, and a line of it has up to 300 bytes
-_TOGETHER = 0.75  # share of its peak in which all pods of a load must have made requests: each begins when it can
+_START_S = 60.0  # for a pod to be scheduled and started
+_JOB_TTL_S = 600
+# How late requests may start (99th percentile). The load is judged by its success rate, not by the timing of single
+# requests as the observer's probes are, so it may be later than half an interval as long as it arrives evenly.
+_MAX_DELAY_S = 0.25
+_MIN_SUCCESS_SHARE = 0.99
+_MAX_REQUESTS_PER_POD = 35_000  # a node keeps 10 MiB of a pod's log, and a line has up to 300 bytes
+_MIN_OVERLAP = 0.75  # share of the peak during which all pods must send; each starts as soon as it can
 _PARTS, _PROGRAM = "/opt/load", "/run/load"  # folders of a pod
 # The vegeta binary is too large for one ConfigMap: the pod reassembles it and execs it, without any proxy
 # that the cluster has put into its variables.
@@ -52,11 +53,11 @@ os.execve({_PROGRAM!r} + "/vegeta", ["vegeta"], direct)
 
 @dataclass(frozen=True, slots=True)
 class Generator:
-    """The load generator as installed in the suite's namespace."""
+    """The load generator, as installed in the namespace `holdfast`."""
 
-    source: Source  # an image with Python, which puts it together
-    machines: Mapping[str, str]  # labels of those on which it runs
-    parts: Sequence[str]  # ConfigMaps, in their order
+    source: Source  # an image with Python, which reassembles the binary
+    machines: Mapping[str, str]  # the node selector
+    parts: Sequence[str]  # the ConfigMaps with the binary's chunks, in order
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,24 +68,24 @@ class LoadPlan:
     rate: int  # requests per second
     seconds: int
     headers: Mapping[str, str] = field(repr=False)  # tokens are in here
-    within: int = 5  # seconds of one request
-    grows: int = 0  # seconds at the beginning in which the rate rises evenly from nothing
-    holds: Sequence[str] = ()  # texts that each answer must have in it
+    within: int = 5  # the timeout of one request, in seconds
+    grows: int = 0  # seconds of linear ramp-up at the start
+    holds: Sequence[str] = ()  # texts that each response must contain
 
     @property
     def requests(self) -> int:
-        """How many it asks for altogether."""
+        """The total number of planned requests."""
         return self.rate * self.seconds - self.rate * self.grows // 2
 
-    def shares(self, most: int) -> list[int]:
-        """The rates of as few pods as can make it, when one makes `most` requests a second."""
-        pods = math.ceil(self.rate / max(1, min(most, _LOGGED // max(1, self.seconds))))
+    def shares(self, max_rate_per_pod: int) -> list[int]:
+        """Split the rate over as few pods as possible, and return each pod's requests per second."""
+        pods = math.ceil(self.rate / max(1, min(max_rate_per_pod, _MAX_REQUESTS_PER_POD // max(1, self.seconds))))
         return [(self.rate + number) // pods for number in range(pods)]
 
 
 @dataclass(frozen=True, slots=True)
 class LoadResult:
-    """What became of the load. Times of the attempts are seconds of the wall clock of the node that carried it."""
+    """The requests that a load test has sent. Their times are on the wall clock of the node that sent them."""
 
     attempts: tuple[Attempt, ...]
     planned: int  # requests that the plan asked for
@@ -92,32 +93,35 @@ class LoadResult:
 
     @property
     def answered(self) -> float:
-        """Share of the requests that was answered, 0 to 1; a planned one that was never begun was not."""
-        return sum(one.ok for one in self.attempts) / max(1, self.planned, len(self.attempts))
+        """The success rate, from 0 to 1. Planned requests that were never sent count as failed."""
+        return sum(attempt.ok for attempt in self.attempts) / max(1, self.planned, len(self.attempts))
 
     def judge(self) -> Verdict:
-        """Whether this was the load that had been planned, and whether it was answered."""
-        # First, because a generator that is late at its end leaves out what it has no time for.
+        """Return "invalid" if the load was not generated as planned, or else whether 99% of the requests succeeded."""
+        # Check this first: a generator that falls behind also drops requests at the end.
         late = lateness(self.attempts).p99
-        if late > _LATEST_S:
-            return Verdict("invalid", f"the load itself was {late * 1000:.0f} ms late (99 %)")  # milliseconds
-        if len(self.attempts) < _ANSWERED * self.planned:
+        if late > _MAX_DELAY_S:
+            return Verdict("invalid", f"the load generator sent requests {late * 1000:.0f} ms late (99th percentile)")
+        if len(self.attempts) < _MIN_SUCCESS_SHARE * self.planned:
             return Verdict("invalid", f"only {len(self.attempts)} of {self.planned} planned requests are accounted for")
-        if self.together < _TOGETHER:
-            return Verdict("invalid", f"the pods of the load ran together for only {self.together:.0%} of its peak")
-        if self.answered < _ANSWERED:
-            return Verdict("broken", f"only {self.answered:.2%} of {self.planned} requests were answered")
-        return Verdict("kept", f"{self.answered:.2%} of {self.planned} requests were answered")
+        if self.together < _MIN_OVERLAP:
+            return Verdict(
+                "invalid", f"the load generator's pods ran together for only {self.together:.0%} of the peak"
+            )
+        if self.answered < _MIN_SUCCESS_SHARE:
+            return Verdict("broken", f"only {self.answered:.2%} of {self.planned} requests succeeded")
+        return Verdict("kept", f"{self.answered:.2%} of {self.planned} requests succeeded")
 
 
 def together(results: Sequence[LoadResult]) -> LoadResult:
-    """Several loads of the same time as one."""
-    attempts = tuple(attempt for one in results for attempt in one.attempts)
-    return LoadResult(attempts, sum(one.planned for one in results), min((one.together for one in results), default=1))
+    """Merge the results of load tests that ran at the same time."""
+    attempts = tuple(chain.from_iterable(result.attempts for result in results))
+    planned = sum(result.planned for result in results)
+    return LoadResult(attempts, planned, min((result.together for result in results), default=1))
 
 
 class LoadRun:
-    """A load under way in the cluster."""
+    """A load test that runs as a Job in the cluster."""
 
     def __init__(self, cluster: Cluster, plan: LoadPlan, generator: Generator, run: str) -> None:
         self._cluster, self.plan, self._generator, self._run = cluster, plan, generator, run
@@ -125,72 +129,79 @@ class LoadRun:
         self._rates = plan.shares(generator.source.load_per_pod)
 
     def start(self) -> None:
-        """Creates the Job, then the Secret with its plan, which the Job owns. Raises ApiError, NotAdmitted."""
+        """Create the Job, then the Secret with its plan, which the Job owns. Raises `ApiError` or `NotAdmitted`."""
         with admitting(WHAT, NAMESPACE):
             job = self._cluster.create("jobs", self.job(), NAMESPACE)
             try:
-                self._cluster.create("secrets", self._secret(job["metadata"]["uid"]), NAMESPACE)
+                self._cluster.create("secrets", self._secret_manifest(job["metadata"]["uid"]), NAMESPACE)
             except ApiError:
                 self.remove()
                 raise
 
     def held_up(self) -> str:
-        """Why a pod has made no request yet; empty when each has. Raises ApiError, NotAdmitted."""
-        if len(self._by_pod()) == len(self._rates):
+        """Return why a load pod has sent no request yet, or "" once all have. Raises `ApiError` or `NotAdmitted`."""
+        if len(self._attempts_by_pod()) == len(self._rates):
             return ""
-        told = [not_started(pod.get("status", {})) for pod in self._pods()]
-        if len(told) < len(self._rates):
-            told.append(why_refused(self._cluster, self._cluster.get("jobs", self.name, NAMESPACE)))
-            if words := denial(told[-1]):
-                raise not_admitted(WHAT, words, NAMESPACE)
-        return next(filter(None, told), "no request has been made yet")
+        reasons = [not_started(pod.get("status", {})) for pod in self._pods()]
+        if len(reasons) < len(self._rates):
+            reasons.append(why_refused(self._cluster, self._cluster.get("jobs", self.name, NAMESPACE)))
+            if message := denial(reasons[-1]):
+                raise not_admitted(WHAT, message, NAMESPACE)
+        return next(filter(None, reasons), "no request has been made yet")
 
     def over(self) -> bool:
-        """Whether the load has ended, well or not; a sidecar may keep its Job going. Raises ApiError."""
+        """Return whether the load has finished or failed, even if a sidecar keeps its Job running. Raises
+        `ApiError`.
+        """
         status = self._cluster.get("jobs", self.name, NAMESPACE).get("status", {})
-        if any(one["type"] in ("Complete", "Failed", "FailureTarget") for one in status.get("conditions", [])):
+        if any(
+            condition["type"] in ("Complete", "Failed", "FailureTarget") for condition in status.get("conditions", [])
+        ):
             return True
         ended = [pod for pod in self._pods() if "terminated" in container_status(pod, ROLE).get("state", {})]
         return len(ended) >= len(self._rates)
 
     def read(self) -> LoadResult:
-        """What has been written so far. Raises ApiError."""
-        found = self._by_pod()
-        begun = [min(one.planned for one in own) for own in found]
-        apart = (max(begun) - min(begun)) / max(1, self.plan.seconds - self.plan.grows) if begun else 0.0
-        return LoadResult(tuple(one for own in found for one in own), self.plan.requests, max(0.0, 1 - apart))
+        """Return the requests that the load pods have logged so far. Raises `ApiError`."""
+        by_pod = self._attempts_by_pod()
+        starts = [min(attempt.planned for attempt in attempts) for attempts in by_pod]
+        peak_s = max(1, self.plan.seconds - self.plan.grows)
+        stagger = (max(starts) - min(starts)) / peak_s if starts else 0.0
+        return LoadResult(tuple(chain.from_iterable(by_pod)), self.plan.requests, max(0.0, 1 - stagger))
 
     def remove(self) -> None:
-        """Deletes the Job and its Secret. Idempotent."""
+        """Delete the Job and its Secret, if they exist."""
         self._cluster.delete("jobs", self.name, NAMESPACE)
         self._cluster.delete("secrets", self.name, NAMESPACE)
 
     def _pods(self) -> Sequence[Json]:
         return self._cluster.list("pods", NAMESPACE, labels=f"job-name={self.name}")
 
-    def _by_pod(self) -> list[Sequence[Attempt]]:
-        """The requests of each pod that has made any."""
+    def _attempts_by_pod(self) -> list[Sequence[Attempt]]:
+        """Return the logged requests of each pod that has sent any."""
         started = [pod for pod in self._pods() if pod.get("status", {}).get("phase") not in (None, "Pending")]
         logs = (self._cluster.logs(NAMESPACE, pod["metadata"]["name"], ROLE) for pod in started)
-        return [own for log in logs if (own := read_lines(log, self.plan).attempts)]
+        return [attempts for log in logs if (attempts := read_lines(log, self.plan).attempts)]
 
     def _labels(self) -> Json:
         labels = {"holdfast.dev/role": ROLE, "holdfast.dev/run": self._run}
         return {**labels, "app.kubernetes.io/managed-by": "holdfast"}
 
-    def _secret(self, job: str) -> Json:
-        """The plan as the generator reads it: in a Secret, because the headers carry a token."""
+    def _secret_manifest(self, job_uid: str) -> Json:
+        """Return the Secret with each pod's load plan. It is a Secret because the headers may carry a token."""
         plan = self.plan
         target = {"method": "GET", "url": plan.url, "header": {name: [value] for name, value in plan.headers.items()}}
-        told = {"target": target, "seconds": plan.seconds, "within": plan.within}
-        told |= {"grows": plan.grows, "holds": list(plan.holds)}
-        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": self.name, "uid": job}
+        settings = {"target": target, "seconds": plan.seconds, "within": plan.within}
+        settings |= {"grows": plan.grows, "holds": list(plan.holds)}
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": self.name, "uid": job_uid}
         metadata = {"name": self.name, "namespace": NAMESPACE, "labels": self._labels(), "ownerReferences": [owner]}
-        data = {f"LOAD_PLAN_{number}": json.dumps({**told, "rate": rate}) for number, rate in enumerate(self._rates)}
+        data = {
+            f"LOAD_PLAN_{number}": json.dumps({**settings, "rate": rate}) for number, rate in enumerate(self._rates)
+        }
         return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data}
 
     def job(self) -> Json:
-        """Its pods may get a sidecar, as the observer's: they must reach what that reaches."""
+        """Return the Job's manifest. Its pods may get a mesh sidecar, so that they can reach what the observer can."""
         deadline = round(_START_S + self.plan.seconds + self.plan.within)
         container = {
             "name": ROLE,
@@ -227,7 +238,7 @@ class LoadRun:
                 "parallelism": len(self._rates),
                 "backoffLimit": 0,
                 "activeDeadlineSeconds": deadline,
-                "ttlSecondsAfterFinished": _KEPT_S,
+                "ttlSecondsAfterFinished": _JOB_TTL_S,
                 "template": {
                     "metadata": {"labels": self._labels(), "annotations": KEEP_POD | AFTER_SIDECAR},
                     "spec": pod,
@@ -237,6 +248,6 @@ class LoadRun:
 
 
 def read_lines(text: str, plan: LoadPlan) -> LoadResult:
-    """The requests behind the generator's lines; a line that is none of ours, or cut short, is passed over."""
-    whole = [line for line in text.splitlines() if line.startswith("{") and line.endswith("}")]
-    return LoadResult(tuple(Attempt(ROLE, **json.loads(line)) for line in whole), plan.requests)
+    """Parse the load generator's log into a result, skipping truncated and non-JSON lines."""
+    json_lines = [line for line in text.splitlines() if line.startswith("{") and line.endswith("}")]
+    return LoadResult(tuple(Attempt(ROLE, **json.loads(line)) for line in json_lines), plan.requests)

@@ -38,12 +38,12 @@ from holdfast.profiles.stores import KINDS
 __all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "ServerUnreachable", "SqlAnswer"]
 
 _PORT = 8088
-_TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a node busy with a failover
-_LATELY_S = 1.0  # seconds for which an agent counts as ready: Kubernetes itself knows it no sooner
-_PROXY_S = 3.0  # seconds for a first answer through the pod proxy; a firewall drops the packets
-_BUNDLE_S = 120.0  # seconds for a piece of the bundle; with the last one a node that may be starved imports it all
-_SENT_AT_ONCE = 8  # agents that get the bundle at the same time
-_QUOTED = 800  # characters of an agent's refusal, which may end in a remedy
+_OVERHEAD_S = 10.0  # added to a query's timeout, for the API server, its proxy, and a node busy with a failover
+_AGENT_CACHE_S = 1.0  # how long an agent is assumed to stay ready; Kubernetes would not notice a change sooner
+_PROXY_S = 3.0  # for the first response through the pod proxy, whose packets a firewall may drop
+_BUNDLE_S = 120.0  # per chunk of the bundle; after the last, a possibly overloaded node imports everything
+_PARALLEL_UPLOADS = 8
+_QUOTED = 800  # characters of an agent's error to show; it may end with the fix
 
 
 class ServerUnreachable(ObserverError):
@@ -59,24 +59,24 @@ class RespError(Exception):
 
     @property
     def code(self) -> str:
-        """Such as READONLY or NOREPLICAS."""
+        """The Redis error code, such as READONLY or NOREPLICAS."""
         return str(self).split(" ", 1)[0]
 
 
 @dataclass(frozen=True, slots=True)
 class HttpAnswer:
-    """An HTTP answer as seen from inside the cluster. Status 0: none came, `error` says why."""
+    """An HTTP response, received inside the cluster. Status 0 means that there was none, and `error` says why."""
 
     status: int
     headers: Mapping[str, str]  # names in lower case
-    text: str  # using one that could not be read raises Unknown
+    text: str  # if the body was unreadable, using this raises Unknown
     duration: float  # seconds
     error: str
     failure: str = ""  # a `NetworkFailure`
     timed_out: bool = False  # whether the request's own deadline has passed
 
     def json(self) -> Any:
-        """The JSON of the answer, None when it holds none."""
+        """Return the parsed body, or None if it is not JSON."""
         try:
             return json.loads(str(self.text))
         except ValueError:
@@ -84,76 +84,84 @@ class HttpAnswer:
 
 
 class Observer:
-    """The agents in one cluster. Thread-safe; never retries."""
+    """The client for the observer's agents in one cluster. It is thread-safe, and never retries."""
 
     def __init__(self, cluster: Cluster, run: str = "run", profiles: Collection[Profile] = ()) -> None:
         self._cluster, self._run, self._profiles = cluster, run, profiles
         self.avoided: Collection[str] = ()  # nodes that the scenario may drain: they observe only if no other can
         self._agents: agents.Agents | None = None  # after `ensure`
-        self._chosen = f"{ROLE}=observer"  # the labels of its agents; before `ensure`, any will do
+        self._selector = f"{ROLE}=observer"  # the labels of its agents; before `ensure`, any will do
         self._headers: dict[str, dict[str, str]] = {}  # by workload, whose pods share a token
         self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
         self._forwarded = False  # whether the agents are reached by port-forward
 
     def ensure(self, source: Source, within: float, *, hasty: bool = False) -> Sequence[str]:
-        """Installs the agents if need be, on the nodes of the profiles' pods and two others, and waits for them.
+        """Install agents if needed, on the nodes of the profiles' pods and two others, and wait until they are ready.
 
-        Returns those of the nodes that have none. Raises NotInstalled, ApiError.
+        Return the nodes on which no agent became ready. With `hasty`, fail as soon as no node is starting one. Raises
+        `NotInstalled` or `ApiError`.
         """
         self._agents = agents.install(self._cluster, source, self._profiles, within, hasty=hasty)
-        self._chosen = f"{INSTANCE}={self._agents.instance.name}"
-        pods = self._pods()
+        self._selector = f"{INSTANCE}={self._agents.instance.name}"
+        pods = self._ready_pods_by_node()
         try:
-            unusable = self._choose_way(pods)
-            # Now, not at its first query: that may be asked while a fault is being measured.
-            with ThreadPoolExecutor(_SENT_AT_ONCE) as pool:
-                list(pool.map(self._greet, [pods[node] for node in self._agents.new if node in pods]))
+            unusable = self._choose_transport(pods)
+            # Upload the bundle now, because an agent's first query may come while a fault is being measured.
+            with ThreadPoolExecutor(_PARALLEL_UPLOADS) as pool:
+                list(pool.map(self._fetch_agent_state, [pods[node] for node in self._agents.new if node in pods]))
         except BundleRejected as error:
-            raise NotInstalled(error.explanation.prefixed("The suite's observer does not run. ")) from error
-        if reason := self._lacking(unusable):
-            raise NotInstalled(f"The suite's observer cannot ask the profile's stores: {reason}")
+            raise NotInstalled(error.explanation.prefixed("holdfast's observer is not running. ")) from error
+        if reason := self._find_blocking_import_error(unusable):
+            raise NotInstalled(f"holdfast's observer cannot query the profile's stores: {reason}")
         return self._agents.without
 
     def adopt(self, pods: str) -> bool:
-        """Uses the agents with these labels as they are; whether any is ready and has the clients. ObserverError."""
-        self._chosen = pods
-        return not self._lacking(self._choose_way(ready := self._pods())) and bool(ready)
+        """Use the existing agents that match the label selector `pods`, without installing anything.
 
-    def _lacking(self, unusable: Mapping[str, str]) -> str:
-        """Why an agent that cannot import these modules is of no use for the profiles' stores; empty if it is."""
-        needed = requirements_of(self._profiles)
-        return next((reason for module, reason in unusable.items() if module.rpartition(".")[0] in needed), "")
-
-    def _choose_way(self, pods: Mapping[str, Json]) -> Mapping[str, str]:
-        """The API server of a managed cluster often reaches only the kubelets' port, and those of webhooks.
-
-        Returns the modules of stores that the agent cannot import, with the reasons. Raises BundleRejected.
+        Return whether one is ready and has the client libraries for the profiles' stores. Raises `ObserverError`.
         """
-        for node in self._in_order(pods)[:1]:
-            for self._forwarded in (False, True):
-                if state := self._greet(pods[node]):
+        self._selector = pods
+        ready = self._ready_pods_by_node()
+        return not self._find_blocking_import_error(self._choose_transport(ready)) and bool(ready)
+
+    def _find_blocking_import_error(self, import_errors: Mapping[str, str]) -> str:
+        """Return the first of an agent's import errors (by module) that affects the profiles' stores, or ""."""
+        needed = requirements_of(self._profiles)
+        return next((reason for module, reason in import_errors.items() if module.rpartition(".")[0] in needed), "")
+
+    def _choose_transport(self, pods: Mapping[str, Json]) -> Mapping[str, str]:
+        """Use the pod proxy if it works, or else port-forwarding. Return the agent's import errors by module.
+
+        A managed cluster's API server can often reach only the ports of kubelets and webhooks. Raises `BundleRejected`.
+        """
+        for node in self._sort_safest_first(pods)[:1]:
+            for forwarded in (False, True):
+                self._forwarded = forwarded
+                if state := self._fetch_agent_state(pods[node]):
                     return dict(state.get("unusable", {}))
         self._forwarded = False
         return {}
 
-    def _greet(self, pod: Json) -> dict[str, Any]:
-        """The agent's state, once it has its bundle; empty if it cannot be reached. Raises BundleRejected."""
+    def _fetch_agent_state(self, pod: Json) -> dict[str, Any]:
+        """Return the agent's status, after uploading its code if needed; {} if unreachable. Raises
+        `BundleRejected`.
+        """
         try:
-            return self._agent_in(pod).call("GET", "clock", None, _PROXY_S)
+            return self._client_for_pod(pod).call("GET", "clock", None, _PROXY_S)
         except BundleRejected:
             raise
         except ObserverError:
             return {}
 
     def nodes(self) -> list[str]:
-        """Nodes with a ready agent; those that no fault is likely to hit come first."""
-        return self._in_order(self._pods())
+        """Return the nodes with a ready agent, starting with those that a fault is least likely to hit."""
+        return self._sort_safest_first(self._ready_pods_by_node())
 
     def agents(self) -> list[Agent]:
-        """The ready agents, in the order of `nodes`. Raises ObserverError when there is none."""
-        if not (pods := self._pods()):
-            raise ObserverError("no agent of the observer is ready on any node")
-        return [self._agent_in(pods[node]) for node in self._in_order(pods)]
+        """Return the ready agents, in the order of `nodes`. Raises `ObserverError` if there are none."""
+        if not (pods := self._ready_pods_by_node()):
+            raise ObserverError("no observer pod is ready on any node")
+        return [self._client_for_pod(pods[node]) for node in self._sort_safest_first(pods)]
 
     def ask_http(
         self,
@@ -165,31 +173,36 @@ class Observer:
         within: float = 5.0,
         node: str | None = None,
     ) -> HttpAnswer:
-        """One HTTP request from inside the cluster; a network error is an answer with status 0. Raises Unknown."""
-        question = {"kind": "http", "url": url, "method": method, "headers": dict(headers or {}), "json": json}
-        return received(self._ask(question, within, node))
+        """Send one HTTP request from inside the cluster. A network error gives status 0.
+
+        Raises `Unknown` if the response is too large for the observer.
+        """
+        query = {"kind": "http", "url": url, "method": method, "headers": dict(headers or {}), "json": json}
+        return received(self._ask(query, within, node))
 
     def ask_http_often(
         self, base: str, calls: Sequence[HttpRequest], at_once: int, within: float = 5.0
     ) -> list[HttpAnswer]:
-        """Several requests from one agent, in order, `at_once` concurrently, `within` seconds each."""
-        questions = [
-            {"kind": "http", "url": base + one.path, "method": one.method, "headers": one.headers, "json": one.body}
-            for one in calls
+        """Send several HTTP requests from one agent, `at_once` concurrently, with a timeout of `within`
+        seconds each.
+        """
+        queries = [
+            {"kind": "http", "url": base + call.path, "method": call.method, "headers": call.headers, "json": call.body}
+            for call in calls
         ]
-        return [received(one) for one in self.ask_several(questions, at_once, within)]
+        return [received(result) for result in self.ask_several(queries, at_once, within)]
 
     def ask_grpc(
         self, base: str, calls: Sequence[HttpRequest], at_once: int = 1, within: float = 5.0
     ) -> list[HttpAnswer]:
-        """The same over gRPC. Each body is a message in base64, and so is the text of an answer 200.
+        """Make unary gRPC calls from inside the cluster. Request bodies and successful responses are base64 messages.
 
-        An answer has the HTTP status that stands for its code, and the code itself in `error.code`.
+        Each response has the HTTP equivalent of its gRPC status. An error's JSON has the gRPC code in `error.code`.
         """
-        questions = [
-            {"kind": "grpc", "url": base + one.path, "headers": one.headers, "message": one.body} for one in calls
+        queries = [
+            {"kind": "grpc", "url": base + call.path, "headers": call.headers, "message": call.body} for call in calls
         ]
-        return [http_answer(one) for one in self.ask_several(questions, at_once, within)]
+        return [http_answer(result) for result in self.ask_several(queries, at_once, within)]
 
     def ask_sql(
         self,
@@ -205,12 +218,21 @@ class Observer:
         within: float = 5.0,
         node: str | None = None,
     ) -> SqlAnswer:
-        """One statement on a new connection with autocommit; refusals and silence are answers with `error`."""
+        """Run one PostgreSQL statement on a new autocommit connection. Errors and timeouts are returned in `error`."""
         account = {"host": host, "port": port, "user": user, "password": password, "database": database, "tls": tls}
-        question = {"kind": "sql", **account, "statement": statement, "params": [_plain(value) for value in params]}
-        told = self._ask(question, within, node)
+        query = {
+            "kind": "sql",
+            **account,
+            "statement": statement,
+            "params": [_to_json_value(value) for value in params],
+        }
+        result = self._ask(query, within, node)
         return SqlAnswer(
-            told.get("rows", []), told.get("columns", []), told["error"], told.get("sqlstate", ""), told["seconds"]
+            result.get("rows", []),
+            result.get("columns", []),
+            result["error"],
+            result.get("sqlstate", ""),
+            result["seconds"],
         )
 
     def ask_redis(
@@ -224,82 +246,93 @@ class Observer:
         within: float = 5.0,
         node: str | None = None,
     ) -> list[Any]:
-        """The answers to commands on one new connection, in order. `login`: see stores/redis/queries.py.
+        """Run Redis commands on one new connection, and return their replies. For `login`, see stores/redis/queries.py.
 
-        Raises RespError for a refusal, ServerUnreachable when the server cannot be reached or does not answer.
+        Raises `RespError` for an error reply, and `ServerUnreachable` if the server does not respond.
         """
-        question = {"kind": "redis", "host": host, "port": port, "password": password, **(login or {})}
-        told = self._ask({**question, "commands": [list(words) for words in commands]}, within, node)
-        if told["error"]:
-            raise RespError(told["error"]) if told.get("refused") else ServerUnreachable(host, told["error"])
-        for answer in told["answers"]:
+        query = {"kind": "redis", "host": host, "port": port, "password": password, **(login or {})}
+        result = self._ask({**query, "commands": [list(command) for command in commands]}, within, node)
+        if result["error"]:
+            raise RespError(result["error"]) if result.get("refused") else ServerUnreachable(host, result["error"])
+        for answer in result["answers"]:
             if isinstance(answer, dict):
                 raise RespError(answer["refused"])
-        return list(told["answers"])
+        return list(result["answers"])
 
     def refusing(self, places: Collection[tuple[str, int]], within: float = 3.0) -> set[tuple[str, int]]:
-        """The addresses that refuse a TCP connection. A timeout does not count: a NetworkPolicy may cause it."""
-        asked = list(places)
-        questions = [{"kind": "tcp", "host": host, "port": port} for host, port in asked]
-        answers = self.ask_several(questions, len(asked), within) if asked else []
-        return {place for place, answer in zip(asked, answers, strict=True) if answer["refused"]}
+        """Return the (host, port) pairs that refuse TCP connections. A timeout, as from a NetworkPolicy, does not
+        count.
+        """
+        addresses = list(places)
+        queries = [{"kind": "tcp", "host": host, "port": port} for host, port in addresses]
+        answers = self.ask_several(queries, len(addresses), within) if addresses else []
+        return {place for place, answer in zip(addresses, answers, strict=True) if answer["refused"]}
 
     def ask_dns(self, host: str, *, within: float = 3.0, node: str | None = None) -> list[str]:
-        """The addresses of a name as the cluster resolves it; none when it does not."""
+        """Resolve a name inside the cluster. Return its IP addresses, or an empty list if the lookup fails."""
         return list(self._ask({"kind": "dns", "host": host}, within, node)["addresses"])
 
     def ask(self, question: dict[str, Any], within: float) -> dict[str, Any]:
-        """Runs one raw agent query."""
+        """Run one raw query, such as `{"kind": "dns", "host": ...}`, on any agent, and return its result."""
         return self._ask(question, within, None)
 
     def ask_store(
         self, kind: str, query: str, arguments: Mapping[str, Any], *, within: float = 5.0, node: str | None = None
     ) -> dict[str, Any]:
-        """Runs `QUERIES[query]` of the `queries.py` of a kind of store, which is named by its key in a profile.
+        """Run `QUERIES[query]` from a store's `queries.py` in the observer. `kind` is the store's key in a profile.
 
-        The answer is what that function returns, with `seconds` and `error` (empty if none). Raises ObserverError.
+        Return that function's result, plus `seconds` and `error` (empty on success). Raises `ObserverError`.
         """
         return self._ask({**arguments, "kind": f"{KINDS.package_of(kind)}.queries:{query}"}, within, node)
 
     def start(self, plan: ProbePlan, node: str | None = None) -> ProbeRun:
-        """Begins a run on the agent of a node (None: one that no fault hits, if there is such). ObserverError."""
+        """Start the plan's probes on this node, by default the one least exposed to faults. Raises `ObserverError`."""
         agent = self._agent(node)
-        name = f"{self._run}-{secrets.token_hex(3)}"  # 6 digits: runs of one suite run never share a name
-        private = FetchedFacts(name, agent.call) if any(isinstance(one, JourneyProbe) for one in plan.probes) else None
-        agent.call("POST", "runs", {**plan.body(name), **({"key": private.key} if private else {})}, _TRAVEL_S)
-        return ProbeRun(name, agent, _TRAVEL_S, private=private)
+        name = f"{self._run}-{secrets.token_hex(3)}"
+        private = (
+            FetchedFacts(name, agent.call) if any(isinstance(probe, JourneyProbe) for probe in plan.probes) else None
+        )
+        body = plan.body(name)
+        if private:
+            body["key"] = private.key
+        agent.call("POST", "runs", body, _OVERHEAD_S)
+        return ProbeRun(name, agent, _OVERHEAD_S, private=private)
 
     def _ask(self, question: dict[str, Any], within: float, node: str | None) -> dict[str, Any]:
-        return (self._agent(node) if node else self._any_agent()).call(
-            "POST", "ask", {**question, "within": within}, within + _TRAVEL_S
-        )
+        """Run a query on this node's agent, or on any agent if `node` is None, and return its result."""
+        agent = self._agent(node) if node else self._any_agent()
+        return agent.call("POST", "ask", {**question, "within": within}, within + _OVERHEAD_S)
 
     def ask_several(self, questions: Sequence[Mapping[str, Any]], at_once: int, within: float) -> list[dict[str, Any]]:
-        """Runs raw agent queries, `at_once` concurrently, `within` seconds each."""
-        question = {"kind": "several", "questions": questions, "at_once": at_once, "within": within}
+        """Run raw queries on one agent, `at_once` concurrently, with a timeout of `within` seconds each."""
+        batch = {"kind": "several", "questions": questions, "at_once": at_once, "within": within}
         rounds = math.ceil(len(questions) / at_once)
-        return list(self._any_agent().call("POST", "ask", question, within * rounds + _TRAVEL_S)["answers"])
+        return list(self._any_agent().call("POST", "ask", batch, within * rounds + _OVERHEAD_S)["answers"])
 
     def _any_agent(self) -> Agent:
-        """Questions come in bursts, and looking for the agent costs as much as asking it."""
-        if self._lately is None or SYSTEM_CLOCK.now() > self._lately[0] + _LATELY_S:
+        """Return a ready agent. It is cached briefly: queries come in bursts, and a lookup costs as much as
+        a query.
+        """
+        if self._lately is None or SYSTEM_CLOCK.now() > self._lately[0] + _AGENT_CACHE_S:
             self._lately = (SYSTEM_CLOCK.now(), self._agent(None))
         return self._lately[1]
 
     def _agent(self, node: str | None) -> Agent:
+        """Return this node's agent, installing it if needed, or the safest agent for None. Raises `ObserverError`."""
         if node and self._agents and node not in self._agents.nodes:
             try:
                 self._agents.extend_to(node)
             except (ApiError, NotInstalled) as error:
-                explanation = explanation_of(error).prefixed(f"no agent of the observer is ready on {node}: ")
+                explanation = explanation_of(error).prefixed(f"no observer pod is ready on {node}: ")
                 raise ObserverError(explanation) from error
-        pods = self._pods()
-        wanted = node or next(iter(self._in_order(pods)), "")
+        pods = self._ready_pods_by_node()
+        wanted = node or next(iter(self._sort_safest_first(pods)), "")
         if wanted not in pods:
-            raise ObserverError(f"no agent of the observer is ready on {wanted or 'any node'}")
-        return self._agent_in(pods[wanted])
+            raise ObserverError(f"no observer pod is ready on {wanted or 'any node'}")
+        return self._client_for_pod(pods[wanted])
 
-    def _agent_in(self, pod: Json) -> Agent:
+    def _client_for_pod(self, pod: Json) -> Agent:
+        """Return an authenticated client for the agent in this pod. Raises `ObserverError`."""
         name = pod["metadata"]["name"]
         workload = pod["metadata"].get("labels", {}).get(INSTANCE, name)
         if workload not in self._headers:
@@ -310,32 +343,38 @@ class Observer:
         node, headers = pod["spec"]["nodeName"], self._headers[workload]
         return Agent(self._cluster, node, name, forwarded=self._forwarded, headers=headers, profiles=self._profiles)
 
-    def _in_order(self, machines: Collection[str]) -> list[str]:
-        """No fault hits the control plane, and faults of nodes aim at those with the profiles' pods."""
+    def _sort_safest_first(self, nodes: Collection[str]) -> list[str]:
+        """Sort nodes by their exposure to faults, which spare the control plane and target the profiles' nodes."""
         busy = self._agents.placement.busy if self._agents else ()
-        return sorted(machines, key=lambda one: (one in self.avoided, one not in self._control_plane, one in busy, one))
+        return sorted(
+            nodes, key=lambda node: (node in self.avoided, node not in self._control_plane, node in busy, node)
+        )
 
     @cached_property
     def _control_plane(self) -> set[str]:
-        """Cached: a run makes thousands of queries, and the API server shares CPUs with the system under test."""
+        """The names of the control plane nodes.
+
+        They are cached, because a run makes thousands of queries, and the API server may share CPUs with the system
+        under test.
+        """
         if self._agents:
             return self._agents.placement.control_plane
         return {node["metadata"]["name"] for node in self._cluster.list("nodes", labels=CONTROL_PLANE)}
 
-    def _pods(self) -> dict[str, Json]:
-        """The ready agent's pod by node."""
+    def _ready_pods_by_node(self) -> dict[str, Json]:
+        """Return the ready observer pods by node, first replacing them if all their nodes have been removed."""
         try:
-            pods = self._cluster.list("pods", NAMESPACE, labels=self._chosen)
+            pods = self._cluster.list("pods", NAMESPACE, labels=self._selector)
             if self._agents and self._agents.replace_lost(pods):
-                pods = self._cluster.list("pods", NAMESPACE, labels=self._chosen)
+                pods = self._cluster.list("pods", NAMESPACE, labels=self._selector)
         except ApiError as error:
-            raise ObserverError(f"the observer's agents cannot be listed: {error}") from error
+            raise ObserverError(f"the observer's pods cannot be listed: {error}") from error
         ready = {pod["spec"]["nodeName"]: pod for pod in pods if is_ready(pod)}
         return {node: pod for node, pod in ready.items() if not self._agents or node in self._agents.nodes}
 
 
 class Agent:
-    """One agent, reached through the API server. One that has only its bootstrap is sent the profiles' bundle."""
+    """The client for one observer pod, through the API server. It uploads the code bundle if the pod has none."""
 
     def __init__(
         self,
@@ -348,76 +387,86 @@ class Agent:
         profiles: Collection[Profile] = (),
     ) -> None:
         self._profiles = profiles
-        self._signed = {"headers": headers} if headers else {}
+        self._auth_options = {"headers": headers} if headers else {}
         self.node = node
         self._cluster, self._pod, self._forwarded = cluster, pod, forwarded
 
     def call(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> dict[str, Any]:
-        """One exchange of JSON. Raises ObserverError."""
-        told: dict[str, Any] = json.loads(self._send(method, path, body, within))
-        return told
+        """Send a JSON request to the agent's API, and return the parsed response. Raises `ObserverError`."""
+        result: dict[str, Any] = json.loads(self._send(method, path, body, within))
+        return result
 
     def http(self, question: Mapping[str, Any], within: float) -> HttpAnswer:
-        """One HTTP request from this agent's node. Raises ObserverError."""
+        """Have this agent send the HTTP request that `question` describes. Raises `ObserverError`."""
         return http_answer(self.call("POST", "ask", {**question, "kind": "http", "within": within}, within + _PROXY_S))
 
     def lines(self, run: str, start: int, within: float) -> bytes:
-        """Lines of a run from a byte on. Raises ObserverError."""
+        """Return a chunk of the named run's journal, from byte offset `start`. Raises `ObserverError`."""
         return self._send("GET", f"runs/{run}/lines?from={start}", None, within)
 
     def clock(self) -> ClockReading:
-        """The agent's clock against the suite's. Raises ObserverError."""
-        return read_clock(lambda: float(self.call("GET", "clock", None, _TRAVEL_S)["now"]), time.monotonic)
+        """Measure the offset of the agent's clock from the local one. Raises `ObserverError`."""
+        return read_clock(lambda: float(self.call("GET", "clock", None, _OVERHEAD_S)["now"]), time.monotonic)
 
     def _send(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> bytes:
+        """Send a request, uploading the code bundle first if needed, and return the body. Raises `ObserverError`."""
         try:
-            status, answer = self._exchange(method, path, body, within)
+            status, content = self._exchange(method, path, body, within)
             if status == NEEDS_BUNDLE:  # it has executed nothing, so this is no retry
                 post = partial(self.call, "POST", "bundle", within=_BUNDLE_S)
-                bundle_for(self._profiles).send(json.loads(answer), post)
-                status, answer = self._exchange(method, path, body, within)
+                bundle_for(self._profiles).send(json.loads(content), post)
+                status, content = self._exchange(method, path, body, within)
         except ApiError as error:
             raise ObserverError(f"the observer on {self.node} cannot be reached: {error}") from error
         if status == 401:  # its pods have read the token when they started
             remedy = f"Restart it: kubectl -n {NAMESPACE} delete pods -l {INSTANCE}={self._pod.rpartition('-')[0]}"
             raise ObserverError(
-                f"the observer on {self.node} refuses the token, which has changed since it began. {remedy}"
+                f"the observer on {self.node} rejects the token, which has changed since its pod started. {remedy}"
             )
         if status == CANNOT_LOAD:
-            reason = json.loads(answer)["error"]
-            raise BundleRejected(f"It cannot start in its image ({reason}). Name another one in observer.image.")
-        if status >= 300:  # the agent answers 200 and 201 only, when it could do what was asked
-            raise ObserverError(
-                f"the observer on {self.node} answered {status}: {answer.decode(errors='replace')[:_QUOTED]}"
+            reason = json.loads(content)["error"]
+            raise BundleRejected(
+                f"The agent cannot start in its image ({reason}). Set observer.image to another image."
             )
-        return answer
+        if status >= 300:
+            raise ObserverError(
+                f"the observer on {self.node} returned HTTP {status}: {content.decode(errors='replace')[:_QUOTED]}"
+            )
+        return content
 
     def _exchange(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> tuple[int, bytes]:
-        """A busy API server's proxy may cut off a long answer to a POST. It is fetched then: a query may write."""
+        """Send a request through the API server, and return (status, body).
+
+        A busy proxy may truncate a query's response. It is then fetched from the agent's cache, because running the
+        query again could repeat a write.
+        """
         send = partial(self._cluster.forward if self._forwarded else self._cluster.proxy, NAMESPACE, self._pod, _PORT)
         if path != "ask":
-            return send(method, path, body, within, **self._signed)
-        named = f"ask?id={secrets.token_hex(8)}"
+            return send(method, path, body, within, **self._auth_options)
+        path_with_id = f"ask?id={secrets.token_hex(8)}"
         try:
-            return send(method, named, body, within, **self._signed)
+            return send(method, path_with_id, body, within, **self._auth_options)
         except CutShort:
-            return send("GET", named, None, within, **self._signed)
+            return send("GET", path_with_id, None, within, **self._auth_options)
 
 
-def _plain(value: Any) -> Any:
+def _to_json_value(value: Any) -> Any:
+    """Return a JSON scalar or a list unchanged, and anything else, such as a UUID, as a string."""
     return value if isinstance(value, (str, int, float, bool, list, type(None))) else str(value)
 
 
-def http_answer(told: Mapping[str, Any]) -> HttpAnswer:
-    """Convert an agent's response to an HTTP query."""
-    failure = told.get("failure", "")  # `uninstall` may ask the agent of an earlier release
-    text = unreadable(told["error"]) if failure == NetworkFailure.UNREADABLE else told["text"]
-    timed_out = told.get("timed_out", False)
-    return HttpAnswer(told["status"], told["headers"], text, told["seconds"], told["error"], failure, timed_out)
+def http_answer(result: Mapping[str, Any]) -> HttpAnswer:
+    """Convert the raw result of an agent's HTTP query to an `HttpAnswer`."""
+    failure = result.get("failure", "")  # `uninstall` may ask the agent of an earlier release
+    text = unreadable(result["error"]) if failure == NetworkFailure.UNREADABLE else result["text"]
+    timed_out = result.get("timed_out", False)
+    return HttpAnswer(result["status"], result["headers"], text, result["seconds"], result["error"], failure, timed_out)
 
 
-def received(told: Mapping[str, Any]) -> HttpAnswer:
-    """Convert as `http_answer` does, but raise Unknown if the answer was too large: status 0 would blame the server."""
-    if told.get("failure") == NetworkFailure.UNREADABLE and not told["status"]:
-        raise Unknown(told["error"])
-    return http_answer(told)
+def received(result: Mapping[str, Any]) -> HttpAnswer:
+    """Convert the raw result of an HTTP query. Raise `Unknown` if it was too large: status 0 would blame
+    the server.
+    """
+    if result.get("failure") == NetworkFailure.UNREADABLE and not result["status"]:
+        raise Unknown(result["error"])
+    return http_answer(result)

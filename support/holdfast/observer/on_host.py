@@ -16,67 +16,72 @@ from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.clock import ClockReading, read_clock
 from holdfast.observer.run import ObserverError
 
-_ANSWER_S = 10.0  # beside a question's own time: the machine may be busy
+_OVERHEAD_S = 10.0  # added to a query's timeout, because the machine may be busy
 
 
 class HostAgent:
-    """An AgentLine. Its process has a session of its own, so Ctrl-C leaves it to the scenario's clean-up."""
+    """An agent in a local subprocess. It has its own session, so it survives Ctrl-C until the scenario's clean-up."""
 
     node = "this machine"
 
     def __init__(self) -> None:
-        """Raises ObserverError."""
+        """Start the agent's process, and wait for it to report its port. Raises `ObserverError`."""
         self._token = secrets.token_hex(16)
-        words, pipe = [sys.executable, "-P", "-m", "holdfast.observer.host_program"], subprocess.PIPE
+        command, pipe = [sys.executable, "-P", "-m", "holdfast.observer.host_program"], subprocess.PIPE
         try:
-            self._process = subprocess.Popen(words, stdin=pipe, stdout=pipe, bufsize=0, start_new_session=True)
+            self._process = subprocess.Popen(command, stdin=pipe, stdout=pipe, bufsize=0, start_new_session=True)
         except OSError as error:
             raise ObserverError(f"the observer cannot be started on {self.node}: {error}") from error
         assert self._process.stdin
         assert self._process.stdout
         try:
             self._process.stdin.write(f"{self._token}\n".encode())
-            with self._process.stdout as told:
-                self._port = int(told.readline())
+            with self._process.stdout as stdout:
+                self._port = int(stdout.readline())
         except (OSError, ValueError) as error:
             self.close()
-            raise ObserverError(f"the observer has ended at its start on {self.node}") from error
+            raise ObserverError(f"the observer's process on {self.node} exited during start-up") from error
 
     @property
     def has_ended(self) -> bool:
         return self._process.poll() is not None
 
     def close(self) -> None:
-        """Ends the process with all its runs."""
+        """Stop the agent's process, and with it all its probe runs."""
         assert self._process.stdin
         self._process.stdin.close()
         with contextlib.suppress(subprocess.TimeoutExpired):
-            self._process.wait(_ANSWER_S)
+            self._process.wait(_OVERHEAD_S)
         self._process.kill()
 
     def call(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> dict[str, Any]:
-        told: dict[str, Any] = json.loads(self._send(method, path, body, within))
-        return told
+        """Send a JSON request to the agent's API, and return the parsed response. Raises `ObserverError`."""
+        result: dict[str, Any] = json.loads(self._send(method, path, body, within))
+        return result
 
     def ask(self, question: Mapping[str, Any], within: float) -> dict[str, Any]:
-        """Runs one raw agent query. Raises ObserverError."""
-        return self.call("POST", "ask", {**question, "within": within}, within + _ANSWER_S)
+        """Run one raw query, such as an HTTP request, on the local agent. Raises `ObserverError`."""
+        return self.call("POST", "ask", {**question, "within": within}, within + _OVERHEAD_S)
 
     def lines(self, run: str, start: int, within: float) -> bytes:
+        """Return a chunk of the named run's journal, from byte offset `start`. Raises `ObserverError`."""
         return self._send("GET", f"runs/{run}/lines?from={start}", None, within)
 
     def clock(self) -> ClockReading:
-        return read_clock(lambda: float(self.call("GET", "clock", None, _ANSWER_S)["now"]), time.monotonic)
+        """Measure the offset of the agent's clock from this process's. Raises `ObserverError`."""
+        return read_clock(lambda: float(self.call("GET", "clock", None, _OVERHEAD_S)["now"]), time.monotonic)
 
     def _send(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> bytes:
-        """With http.client, which knows nothing of the proxies in the environment."""
+        """Send a request over loopback, and return the body. It uses http.client, which ignores proxy variables."""
         try:
-            with contextlib.closing(HTTPConnection("127.0.0.1", self._port, timeout=within)) as line:
-                line.request(method, f"/{path}", json.dumps(body or {}), {TOKEN_HEADER: self._token})
-                answer = line.getresponse()
-                told = answer.read()
+            with contextlib.closing(HTTPConnection("127.0.0.1", self._port, timeout=within)) as connection:
+                connection.request(method, f"/{path}", json.dumps(body or {}), {TOKEN_HEADER: self._token})
+                response = connection.getresponse()
+                content = response.read()
         except (OSError, HTTPException) as error:
             raise ObserverError(f"the observer on {self.node} cannot be reached: {error}") from error
-        if answer.status >= 300:
-            raise ObserverError(f"the observer on {self.node} answered {answer.status}: {told[:200].decode()}")
-        return told
+        if response.status >= 300:
+            raise ObserverError(
+                f"the observer on {self.node} returned HTTP {response.status}: {content[:200].decode()}"
+            )
+        return content

@@ -1,12 +1,12 @@
-"""What holdfast's own pods carry for admission policies and service meshes."""
+"""The probes, labels and annotations that holdfast's own pods need for admission policies and service meshes."""
 
 from __future__ import annotations
 
 from holdfast.kube import Json
 
-_NEVER = 1_000_000  # failures in a row
-# Policies such as AKS's safeguards demand both probes of every container. These never fail one: a restart would lose
-# what it has recorded, or end its fault, and a starved node must not cause that.
+_NEVER = 1_000_000  # a failure threshold that is never reached
+# Policies such as AKS's safeguards require both probes on every container. These never trigger, even on an overloaded
+# node: a restart would lose what the container has recorded, or end its fault.
 LIVENESS: Json = {
     "livenessProbe": {
         "exec": {"command": ["python3", "--version"]},
@@ -36,10 +36,11 @@ AFTER_SIDECAR = {"proxy.istio.io/config": '{"holdApplicationUntilProxyStarts": t
 
 
 def outside_mesh(metadata: Json) -> Json:
-    """A pod's metadata with sidecar injection switched off."""
-    return metadata | {key: {**ours, **metadata.get(key, {})} for key, ours in _OUTSIDE_MESH.items()}
+    """Return a pod's metadata with sidecar injection switched off."""
+    return metadata | {key: {**defaults, **metadata.get(key, {})} for key, defaults in _OUTSIDE_MESH.items()}
 
 
 def container_status(pod: Json, name: str) -> Json:
-    """Empty while there is none. An injected sidecar may come first."""
-    return next((one for one in pod.get("status", {}).get("containerStatuses") or [] if one["name"] == name), {})
+    """Return the named container's status, or {} if it has none yet. The first one may be an injected sidecar's."""
+    statuses = pod.get("status", {}).get("containerStatuses") or []
+    return next((status for status in statuses if status["name"] == name), {})

@@ -1,4 +1,4 @@
-"""Whether what the pods of a workload read when they start is still there: their code and their token."""
+"""Checks that the objects which holdfast's pods read at start-up still exist: their code and their token."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from holdfast.observer.install import NAMESPACE
 
 
 def are_there(cluster: Cluster, workload: Json) -> bool:
-    """Running pods stay Ready without them, but cannot be asked or replaced. Raises ApiError."""
+    """Return whether the workload's code ConfigMap and token still exist. Raises `ApiError`.
+
+    Running pods stay Ready without them, but can be neither queried nor replaced.
+    """
     try:
         cluster.get("configmaps", workload["metadata"]["name"], NAMESPACE)
         token.headers_for(cluster, workload["spec"]["template"])

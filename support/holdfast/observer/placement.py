@@ -1,4 +1,4 @@
-"""On which nodes the observer runs: those of the profiles' pods, and two others."""
+"""Chooses the observer's nodes: those that run the profiles' pods, and two others."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast.kube.workloads import is_finished, is_ready, is_reserved
 from holdfast.profiles import Profile
 
 CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_OTHERS = 2  # one to observe from while a fault hits the profile's nodes, and one in its stead
+_SPARE_NODES = 2  # one to observe from while a fault hits the profile's nodes, and one as a fallback
 _VIRTUAL = {("type", "virtual-kubelet"), ("eks.amazonaws.com/compute-type", "fargate")}  # they run no DaemonSets
 
 
@@ -25,7 +25,7 @@ class Placement:
 
     @classmethod
     def of(cls, cluster: Cluster, profiles: Collection[Profile]) -> Placement:
-        """Raises ApiError."""
+        """List the cluster's nodes, and find those that run each profile's pods. Raises `ApiError`."""
         hosting: dict[str, set[str]] = {}
         for profile in profiles:
             hosting.setdefault(profile.cluster.namespace, set()).update(_nodes_of_pods(cluster, profile))
@@ -34,38 +34,46 @@ class Placement:
     @property
     def busy(self) -> set[str]:
         """The nodes with a pod of any of the profiles."""
-        return {node for some in self.hosting.values() for node in some}
+        return set[str]().union(*self.hosting.values())
 
     @property
     def control_plane(self) -> set[str]:
+        """The names of the control plane nodes."""
         return {_name(node) for node in self.nodes if CONTROL_PLANE in _labels(node)}
 
     @property
     def fit(self) -> set[str]:
         """The nodes that can run an agent."""
-        return {_name(node) for node in self.nodes if _can_run(node)}
+        return {_name(node) for node in self.nodes if _can_run_agent(node)}
 
     def others(self, current: Collection[str], without: Collection[str] = ()) -> set[str]:
-        """Two nodes beside the profiles'. No fault hits the control plane, and the `current` ones have the image."""
+        """Choose up to two Ready nodes that run none of the profiles' pods and are not in `without`.
+
+        Prefer the control plane, which no fault hits, and the observer's `current` nodes, which have its image.
+        """
 
         def rank(node: Json) -> tuple[bool, bool, bool, bool, str]:
+            """Return a sort key that puts the best nodes for an agent first."""
             cordoned, worker = bool(node.get("spec", {}).get("unschedulable")), CONTROL_PLANE not in _labels(node)
             return cordoned, worker, is_reserved(node), _name(node) not in current, _name(node)
 
         free = self.fit - self.busy - {*without}
-        found = [node for node in self.nodes if _name(node) in free and is_ready(node)]
-        return {_name(node) for node in sorted(found, key=rank)[:_OTHERS]}
+        candidates = [node for node in self.nodes if _name(node) in free and is_ready(node)]
+        return {_name(node) for node in sorted(candidates, key=rank)[:_SPARE_NODES]}
 
 
 def _nodes_of_pods(cluster: Cluster, profile: Profile) -> set[str]:
-    """A selector that is missing or cannot be read here stands for every pod of the namespace."""
+    """Return the nodes that run the profile's pods. A missing or unparsable selector matches the whole namespace."""
     selectors = [parsed(entry.selector) or {} for entry in profile.entries.values()]
     pods = cluster.list("pods", profile.cluster.namespace) if selectors else []
-    own = [pod for pod in pods if not is_finished(pod) and any(selects(one, _labels(pod)) for one in selectors)]
-    return {pod["spec"]["nodeName"] for pod in own if pod["spec"].get("nodeName")}
+    selected = [
+        pod for pod in pods if not is_finished(pod) and any(selects(selector, _labels(pod)) for selector in selectors)
+    ]
+    return {pod["spec"]["nodeName"] for pod in selected if pod["spec"].get("nodeName")}
 
 
-def _can_run(node: Json) -> bool:
+def _can_run_agent(node: Json) -> bool:
+    """Return whether this is a Linux node that runs DaemonSets, which Fargate and virtual nodes do not."""
     return _labels(node).get("kubernetes.io/os") == "linux" and _VIRTUAL.isdisjoint(_labels(node).items())
 
 

@@ -9,8 +9,8 @@ from typing import Any, Literal, Protocol
 from holdfast.base.compat import keep_old_fields
 from holdfast.observer.writer_limits import WriterLimits, current_limits
 
-LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
-# Slow traffic to a website outlasts the `seconds` of its plan while the suite reads its journal, up to this time.
+LONGEST_S = 900.0  # a run then ends by itself, even if holdfast has died; the longest observation takes ten minutes
+# Slow traffic to a website outlasts the `seconds` of its plan while holdfast reads its journal, up to this time.
 # A store's writers never do: after LONGEST_S, their data may expire or be removed as a leftover.
 _LONGEST_SLOW_S = 12 * 3600.0
 
@@ -23,14 +23,14 @@ class ProbeSpec(Protocol):
 
     @property
     def name(self) -> str:
-        """Small letters, digits and hyphens; the client's name in the ledger too."""
+        """The probe's name, of lower-case letters, digits and hyphens. It is also the client's name in the ledger."""
 
     @property
     def rate(self) -> float:
-        """Attempts per second, each begun at its planned time whatever the others do."""
+        """Attempts per second. Each starts on schedule, even if earlier ones are still in flight."""
 
     def spec(self) -> Spec:
-        """The JSON for the agent."""
+        """Return the probe's settings as JSON for the observer."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,25 +39,26 @@ class HttpProbe:
 
     name: str
     rate: float
-    urls: Sequence[str]  # asked in turn
+    urls: Sequence[str]  # used in turn
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)  # tokens are in here
     method: str = "GET"
     json: Any = None
     expect_status: Sequence[int] = (200,)
     expect_fields: Mapping[str, str] = field(default_factory=dict)
-    expect_headers: Mapping[str, str] = field(default_factory=dict)  # names in small letters
+    expect_headers: Mapping[str, str] = field(default_factory=dict)  # names in lower case
     expect_words: str = ""
-    within: float = 5.0  # seconds of one attempt
-    sending_s: float = 0.0  # seconds of these for which the request is on its way, as on a slow line
+    within: float = 5.0  # the timeout of one attempt, in seconds
+    sending_s: float = 0.0  # delays the request's last byte, as a slow client would; part of `within`
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
     keep_alive: bool = False
-    connect_s: float = 0.0  # seconds of `within` for the connection; 0: two
+    connect_s: float = 0.0  # the connect timeout, part of `within`; 0 means the default of 2 s
 
     def spec(self) -> Spec:
-        plain = {name: getattr(self, name) for name in self.__slots__}
-        plain["kept"] = plain.pop("keep_alive")
-        maps = {name: dict(plain[name]) for name in ("headers", "expect_fields", "expect_headers", "tls")}
-        return {"kind": "http", **plain, **maps, "urls": list(self.urls), "expect_status": list(self.expect_status)}
+        """Return the probe's settings as JSON for the observer."""
+        settings = {name: getattr(self, name) for name in self.__slots__}
+        settings["kept"] = settings.pop("keep_alive")
+        maps = {name: dict(settings[name]) for name in ("headers", "expect_fields", "expect_headers", "tls")}
+        return {"kind": "http", **settings, **maps, "urls": list(self.urls), "expect_status": list(self.expect_status)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,7 +126,7 @@ class WriteProbe:
 
 @dataclass(frozen=True, slots=True)
 class JourneyProbe:
-    """A customer's actions. `journey`: what the agent's `Performer` needs for them, credentials included."""
+    """Repeats a customer's actions `rate` times a second. `journey` has the steps, the site and the credentials."""
 
     name: str
     rate: float
@@ -133,12 +134,13 @@ class JourneyProbe:
     journey: Mapping[str, Any] = field(repr=False)
 
     def spec(self) -> Spec:
+        """Return the probe's settings as JSON for the observer."""
         return {"kind": "journey", "name": self.name, "rate": self.rate, "within": self.within, **self.journey}
 
 
 @dataclass(frozen=True, slots=True)
 class StoreProbe:
-    """A store's writer: PROBE of the module `probe.py` beside its `kind.py`, which gets `settings` in its spec."""
+    """Runs a store's writer: the class `PROBE` in `module` (the store's `probe.py`), with `settings` in its spec."""
 
     module: str
     name: str
@@ -147,6 +149,7 @@ class StoreProbe:
     settings: Mapping[str, Any] = field(repr=False)  # passwords are in here
 
     def spec(self) -> Spec:
+        """Return the probe's settings as JSON for the observer."""
         return {"kind": self.module, "name": self.name, "rate": self.rate, "ledger": self.ledger, **self.settings}
 
 
@@ -156,28 +159,29 @@ class ProbePlan:
 
     probes: Sequence[ProbeSpec]
     seconds: float
-    left: Sequence[Spec] = field(default=(), repr=False)  # what removes their traces when the suite has died
+    left: Sequence[Spec] = field(default=(), repr=False)  # queries that remove the test data if holdfast dies
     uneven: bool = False  # whether the pauses between attempts vary at random, around the same mean
-    yields: bool = False  # whether strain and HTTP 429 slow the run down; a 429 then counts as no attempt
-    # Probes whose failure is a finding, such as a revoked key that works: it neither ends the run nor refuses a fault.
+    yields: bool = False  # whether overload and HTTP 429 lower the rate; a 429 then does not count as an attempt
+    # Probes whose failure is a finding, such as a revoked key that works: it neither ends the run nor blocks a fault.
     unguarded: Sequence[str] = ()
-    most: int = 0  # attempts of all probes, after which the run ends as interrupted; 0: any number
-    spares: Spares = "never"  # when strain slows down a run that does not yield
+    most: int = 0  # total attempts after which the run ends as interrupted; 0 for no limit
+    spares: Spares = "never"  # when overload lowers the rate, if `yields` is off
     slow_start: bool | None = None  # by default, a run that yields and a store's writers ramp up
     limits: WriterLimits = field(default_factory=current_limits)
 
     def body(self, run: str) -> Spec:
+        """Return the JSON request that starts this plan on an agent, under the name `run`."""
         probes = [self.limits.apply_to(probe.spec()) for probe in self.probes]
         writes_to_store = all("." in probe["kind"] for probe in probes)  # the kind is then the name of a module
         pacing: Spec = {
-            "slow_start": self.yields or writes_to_store if self.slow_start is None else self.slow_start,
+            "slow_start": (self.yields or writes_to_store) if self.slow_start is None else self.slow_start,
             "connections": self.limits.connections,
         }
         if self.yields and self.seconds >= LONGEST_S:  # a shorter plan is meant to end at its deadline
             pacing["longest_s"] = _LONGEST_SLOW_S
-        how = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
-        what = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
-        return {**what, **how, **pacing, "spares": self.spares}
+        options = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
+        basics = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
+        return {**basics, **options, **pacing, "spares": self.spares}
 
 
 keep_old_fields(HttpProbe, kept="keep_alive")

@@ -1,7 +1,7 @@
-"""Which runs are at work in the cluster, so that nothing is removed from under one.
+"""Tracks the active runs in a cluster by heartbeats, so that nothing is uninstalled while one uses it.
 
-Runs and removers write into one ConfigMap, and each reads the others' entries in the answer to its own write. Of two
-that come at once, at least one therefore sees the other. A ConfigMap, because a read-only account may write no Lease.
+Runs and removals write to one ConfigMap, and each reads the other entries from the response to its own write. So if two
+start at once, at least one sees the other. It is a ConfigMap because a read-only account may not write Leases.
 """
 
 from __future__ import annotations
@@ -22,15 +22,15 @@ from holdfast.kube.owned import require_not_foreign
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 
 CONFIG_MAP = "runs"
-SILENT_S = 30.0  # without renewal until an entry is a dead run's, as for a Lease
+SILENT_S = 30.0  # time without a heartbeat after which a run counts as dead, as for a Lease
 _RENEW_S = 5.0
-_KEPT_S = 86_400.0  # how long a dead run's entry tells `holdfast uninstall` whose leftovers it finds
+_RETENTION_S = 86_400.0  # how long a dead run's entry tells `holdfast uninstall` whose leftovers it finds
 _REMOVAL_S = 120.0  # longest wait for a removal
 
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One process of a run, or one that removes things."""
+    """The heartbeat of one process, which belongs to a test run or is removing holdfast's workloads."""
 
     run: str
     namespaces: Collection[str]
@@ -40,73 +40,83 @@ class Entry:
 
     @property
     def alive(self) -> bool:
+        """Whether the process has sent a heartbeat recently."""
         return self.silent < SILENT_S
 
 
 class Presence:
-    """One entry, renewed from `start` to `stop`."""
+    """Publishes this process's heartbeat in the shared ConfigMap, from `start` to `stop`."""
 
     def __init__(self, cluster: Cluster, run: str, namespaces: Collection[str] = (), *, removes: bool = False) -> None:
         self._cluster, self._key = cluster.unrecorded(), secrets.token_hex(8)
-        self._said: Json = {"run": run, "namespaces": sorted(namespaces), "uses": [], "removes": removes}
+        self._entry: Json = {"run": run, "namespaces": sorted(namespaces), "uses": [], "removes": removes}
         self._stale: list[str] = []
         with contextlib.suppress(ApiError):  # `renew` reports that
             require_not_foreign(self._cluster, "configmaps", CONFIG_MAP, NAMESPACE)
         self._lock, self._ended = threading.Lock(), threading.Event()
-        self._thread = threading.Thread(target=self._keep, name="presence", daemon=True)
+        self._thread = threading.Thread(target=self._renew_until_stopped, name="presence", daemon=True)
 
     def start(self) -> None:
+        """Start sending heartbeats in a background thread."""
         self._thread.start()
 
     def stop(self) -> None:
+        """Stop the heartbeats, and delete this process's entry."""
         self._ended.set()
         self._thread.join()
         with contextlib.suppress(ApiError):  # then it expires
             self._cluster.patch("configmaps", CONFIG_MAP, {"data": {self._key: None}}, NAMESPACE)
 
     def renew(self) -> list[Entry]:
-        """Writes the entry; returns all others. Raises ApiError, NotFound without the namespace."""
+        """Send a heartbeat, and return all other entries. Raises `ApiError`; `NotFound` if the namespace is
+        missing.
+        """
         with self._lock:
-            own = json.dumps({**self._said, "at": self._cluster.now().timestamp()})
-            found = _entries(self._cluster, self._write(own))
-            self._stale = [key for key, one in found.items() if one.silent > _KEPT_S]
-            return [one for key, one in found.items() if key != self._key]
+            entry_json = json.dumps({**self._entry, "at": self._cluster.now().timestamp()})
+            by_key = _parse_entries(self._cluster, self._write(entry_json))
+            self._stale = [key for key, entry in by_key.items() if entry.silent > _RETENTION_S]
+            return [entry for key, entry in by_key.items() if key != self._key]
 
     def use(self, workload: str) -> list[Entry]:
-        """Keeps removers off a workload, and waits for those at work; returns the other live runs.
+        """Mark a workload as in use so that nobody removes it, wait for running removals, and return the other live
+        runs.
 
-        Raises ApiError, NotInstalled.
+        Raises `ApiError` or `NotInstalled`.
         """
-        self._said["uses"] = sorted({*self._said["uses"], workload})
+        self._entry["uses"] = sorted({*self._entry["uses"], workload})
         return self.after_removers()
 
     def after_removers(self, only: Collection[str] | None = None) -> list[Entry]:
-        """Waits for all removers, or `only` these; returns the other live entries. Raises ApiError, NotInstalled."""
+        """Wait until all removals, or `only` the named ones, have finished. Return the other live entries.
+
+        Raises `ApiError`, or `NotInstalled` after two minutes.
+        """
         deadline = Deadline(_REMOVAL_S)
         while True:
-            others = [one for one in self.renew() if one.alive]
-            if not any(one.removes and (only is None or one.run in only) for one in others):
+            others = [entry for entry in self.renew() if entry.alive]
+            if not any(entry.removes and (only is None or entry.run in only) for entry in others):
                 return others
             if deadline.over:
-                raise NotInstalled("`holdfast uninstall` is at work in this cluster. Start again when it has ended.")
+                raise NotInstalled("`holdfast uninstall` is running in this cluster. Try again when it has finished.")
             SYSTEM_CLOCK.sleep(0.5)
 
     def drop(self, workload: str) -> None:
-        """Takes `use` back. Raises ApiError."""
-        self._said["uses"] = sorted({*self._said["uses"]} - {workload})
+        """Mark a workload as no longer used by this process. Raises `ApiError`."""
+        self._entry["uses"] = sorted({*self._entry["uses"]} - {workload})
         self.renew()
 
-    def _write(self, own: str) -> Json:
-        change = {"data": {**dict.fromkeys(self._stale), self._key: own}}
+    def _write(self, entry_json: str) -> Json:
+        """Store this process's entry and drop stale ones, creating the ConfigMap if needed. Return the ConfigMap."""
+        change = {"data": {**dict.fromkeys(self._stale), self._key: entry_json}}
         with contextlib.suppress(NotFound):
             return self._cluster.patch("configmaps", CONFIG_MAP, change, NAMESPACE)
         metadata = {"name": CONFIG_MAP, "labels": MANAGED}
-        body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {self._key: own}}
+        body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {self._key: entry_json}}
         with contextlib.suppress(Conflict):  # somebody else has just made it
             return self._cluster.create("configmaps", body, NAMESPACE)
         return self._cluster.patch("configmaps", CONFIG_MAP, change, NAMESPACE)
 
-    def _keep(self) -> None:
+    def _renew_until_stopped(self) -> None:
         while not self._ended.wait(_RENEW_S):
             with contextlib.suppress(ApiError):
                 self.renew()
@@ -116,58 +126,60 @@ _of_this_process: list[Presence] = []
 
 
 def begin(cluster: Cluster, run: str, namespaces: Collection[str]) -> None:
-    """Tells the cluster of this process's run until `end`."""
+    """Register this process's run in the cluster, and send heartbeats until `end`."""
     end()
-    _of_this_process.append(presence := Presence(cluster, run, namespaces))
+    presence = Presence(cluster, run, namespaces)
+    _of_this_process.append(presence)
     with contextlib.suppress(ApiError):  # nothing is installed yet, so nothing can be removed
         presence.renew()
     presence.start()
 
 
 def end() -> None:
-    """Idempotent."""
+    """Stop this process's heartbeats and unregister its run, if it has one."""
     while _of_this_process:
         _of_this_process.pop().stop()
 
 
 @contextlib.contextmanager
 def installing(cluster: Cluster, namespaces: Collection[str]) -> Iterator[Presence]:
-    """The entry of this process's run; outside a run, one that lasts as long as the block."""
+    """Yield the heartbeat of this process's run or, outside a run, a temporary one that lasts for the block."""
     if _of_this_process:
         yield _of_this_process[0]
         return
-    with _during(Presence(cluster, f"check-{secrets.token_hex(3)}", namespaces)) as presence:
+    with _with_heartbeat(Presence(cluster, f"check-{secrets.token_hex(3)}", namespaces)) as presence:
         yield presence
 
 
 @contextlib.contextmanager
 def removing(cluster: Cluster, *, in_turn: bool = False) -> Iterator[list[Entry]]:
-    """Gives the live runs. Any other waits for the end of the block before it uses a workload. Raises ApiError.
+    """Announce a removal, and yield the live runs. Until the block ends, no run starts to use a workload.
 
-    `in_turn`: it begins when the removers that came first have ended, or raises NotInstalled.
+    With `in_turn`, first wait for earlier removals, and raise `NotInstalled` on timeout. Raises `ApiError`.
     """
-    with _during(Presence(cluster, f"removal-{secrets.token_hex(3)}", removes=True)) as presence:
+    with _with_heartbeat(Presence(cluster, f"removal-{secrets.token_hex(3)}", removes=True)) as presence:
         others = presence.renew()
-        if in_turn and (first := {one.run for one in others if one.removes}):
+        if in_turn and (first := {entry.run for entry in others if entry.removes}):
             others = presence.after_removers(first)
-        yield [one for one in others if one.alive and not one.removes]
+        yield [entry for entry in others if entry.alive and not entry.removes]
 
 
 def entries(cluster: Cluster) -> list[Entry]:
-    """Those of live and of dead runs. Raises ApiError."""
-    found = _entries(cluster, find(cluster, "configmaps", CONFIG_MAP, NAMESPACE))
-    return [one for one in found.values() if not one.removes]
+    """Return the heartbeat entries of all test runs, alive or dead. Raises `ApiError`."""
+    by_key = _parse_entries(cluster, find(cluster, "configmaps", CONFIG_MAP, NAMESPACE))
+    return [entry for entry in by_key.values() if not entry.removes]
 
 
 def forget(cluster: Cluster, runs: Collection[str]) -> None:
-    """Removes the entries of these runs, if they are dead. Raises ApiError."""
-    found = _entries(cluster, cluster.get("configmaps", CONFIG_MAP, NAMESPACE))
-    if dead := [key for key, one in found.items() if one.run in runs and not one.alive]:
+    """Delete the heartbeat entries of these runs, if they are dead. Raises `ApiError`."""
+    by_key = _parse_entries(cluster, cluster.get("configmaps", CONFIG_MAP, NAMESPACE))
+    if dead := [key for key, entry in by_key.items() if entry.run in runs and not entry.alive]:
         cluster.patch("configmaps", CONFIG_MAP, {"data": dict.fromkeys(dead)}, NAMESPACE)
 
 
 @contextlib.contextmanager
-def _during(presence: Presence) -> Iterator[Presence]:
+def _with_heartbeat(presence: Presence) -> Iterator[Presence]:
+    """Send heartbeats for the duration of the block."""
     presence.start()
     try:
         yield presence
@@ -175,10 +187,13 @@ def _during(presence: Presence) -> Iterator[Presence]:
         presence.stop()
 
 
-def _entries(cluster: Cluster, body: Json) -> dict[str, Entry]:
-    now, found = cluster.now().timestamp(), {}
+def _parse_entries(cluster: Cluster, body: Json) -> dict[str, Entry]:
+    """Parse the heartbeat ConfigMap into entries by key, skipping invalid ones."""
+    now, by_key = cluster.now().timestamp(), {}
     for key, text in (body.get("data") or {}).items():
         with contextlib.suppress(ValueError, KeyError, TypeError):  # not written by holdfast
-            told = json.loads(text)
-            found[key] = Entry(told["run"], told["namespaces"], told["uses"], told["removes"], now - told["at"])
-    return found
+            stored = json.loads(text)
+            by_key[key] = Entry(
+                stored["run"], stored["namespaces"], stored["uses"], stored["removes"], now - stored["at"]
+            )
+    return by_key

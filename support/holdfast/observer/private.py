@@ -1,4 +1,4 @@
-"""Fetches what a run's attempts keep out of its journal; see agent/private.py."""
+"""Fetches sensitive results, such as sessions, which the agent keeps out of the journal. See agent/private.py."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from holdfast.verdicts.attempts import Attempt
 
 
 class FetchedFacts:
-    """The private facts of one run. `call` is that of its agent."""
+    """The local copy of one probe run's sensitive results. `call` sends a request to the run's agent."""
 
     def __init__(self, run: str, call: Callable[[str, str, dict[str, Any], float], dict[str, Any]]) -> None:
         self.key = secrets.token_hex()
@@ -19,17 +19,22 @@ class FetchedFacts:
         self._texts: dict[tuple[str, int], str] = {}
 
     def fetch(self, within: float) -> None:
-        """As a query, whose answer is fetched again if it is cut off; no URL, so no audit log, has the key."""
+        """Download the new sensitive results from the agent.
+
+        This is a query, so a truncated response is fetched again, and the key appears in no URL or audit log.
+        """
         more = True
         while more:
-            question = {"kind": "private", "run": self._run, "key": self.key, "from": len(self._texts)}
-            told = self._call("POST", "ask", question, within)
-            for text in told["facts"]:
+            query = {"kind": "private", "run": self._run, "key": self.key, "from": len(self._texts)}
+            batch = self._call("POST", "ask", query, within)
+            for text in batch["facts"]:
                 probe, seq, _ = json.loads(text)
                 self._texts[probe, seq] = text
-            more = told["more"]
+            more = batch["more"]
 
     def of(self, attempt: Attempt) -> dict[str, Any]:
-        """Empty if it has none, or if the agent was restarted before they were fetched."""
+        """Return an attempt's sensitive results; {} if it has none, or the agent restarted before they were
+        fetched.
+        """
         text = self._texts.get((attempt.probe, attempt.seq))
         return dict(json.loads(text)[-1]) if text else {}

@@ -1,4 +1,4 @@
-"""Probe pods that test NetworkPolicies, in the suite's namespaces or the system's.
+"""Probe pods that test NetworkPolicies, in holdfast's namespaces or in that of the system under test.
 
 Everything created for them is owned by one temporary namespace, so Kubernetes garbage-collects it with that.
 """
@@ -22,9 +22,9 @@ from holdfast.observer.install import NAMESPACE, RESTRICTED
 from holdfast.observer.own_pods import LIVENESS, outside_mesh
 from holdfast.profiles.observer import Source
 
-_READY_S = 60.0  # seconds until a small pod runs whose image is there; usually two
+_READY_S = 60.0  # with the image present, a pod usually needs two seconds
 LIFE_S = 600  # lifetime of a probe pod; no scenario needs half as long
-_MARK = "holdfast.dev/stranger"
+_PROBE_LABEL = "holdfast.dev/stranger"
 ECHO_PORT = 8088
 CONTAINER = "stranger"
 CleanUp = Callable[[str, Callable[[], None]], None]
@@ -32,7 +32,7 @@ CleanUp = Callable[[str, Callable[[], None]], None]
 
 @dataclass(frozen=True, slots=True)
 class ProbePod:
-    """One pod of the suite."""
+    """A temporary pod from or to which holdfast tests connections."""
 
     title: str  # its name in messages
     namespace: str
@@ -51,23 +51,24 @@ class ProbePods:
     _owner: Json = field(default_factory=dict)  # their namespace, once it is made
 
     def namespace(self) -> str:
-        """The temporary namespace, created on first use. Raises Skipped when the account may not."""
+        """Return the temporary namespace's name, creating it on first use. Raises `Skipped` if RBAC forbids that."""
         name = f"holdfast-strangers-{self._mark}"
         if not self._owner:
             if not self.cluster.allowed("create", "namespaces"):
                 remedy = "`holdfast rights fences` prints the roles if the profile has `allow: {namespaces: ...}`"
                 raise Skipped(f"this account may not create namespaces: {remedy}")
-            self.clean_up("remove the strangers' namespace", lambda: self.cluster.delete("namespaces", name))
-            labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/run": self.run, _MARK: "home"}
+            self.clean_up("remove the probe pods' namespace", lambda: self.cluster.delete("namespaces", name))
+            labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/run": self.run, _PROBE_LABEL: "home"}
             kind = {"apiVersion": "v1", "kind": "Namespace"}
             with admitting("a namespace for probe pods"):
-                made = self.cluster.create("namespaces", {**kind, "metadata": {"name": name, "labels": labels}})
-            self._owner = {**kind, "name": name, "uid": made["metadata"]["uid"]}
+                created = self.cluster.create("namespaces", {**kind, "metadata": {"name": name, "labels": labels}})
+            self._owner = {**kind, "name": name, "uid": created["metadata"]["uid"]}
         return name
 
     def _create(
         self, kind: str, name: str, namespace: str, body: Json, labels: Mapping[str, str] | None = None
     ) -> None:
+        """Create an object that the temporary namespace owns, and register its clean-up."""
         self.namespace()
         self.clean_up(f"remove {kind}/{name}", lambda: self.cluster.delete(kind, name, namespace, grace=0))
         metadata = {"name": name, "labels": dict(labels or {}), "ownerReferences": [self._owner]}
@@ -76,90 +77,98 @@ class ProbePods:
         with admitting(f"the {body['kind']} of a probe"):
             self.cluster.create(kind, {**body, "metadata": metadata}, namespace)
 
-    def add(self, title: str, namespace: str, word: str, labels: Mapping[str, str] | None = None) -> ProbePod:
-        """One pod that is not ready yet; it answers on ECHO_PORT. Without `labels` it has none of the system's."""
-        name = f"stranger-{word}-{self._mark}"
-        self._create("pods", name, namespace, _pod(self._source_in(namespace, name)), labels)
+    def add(self, title: str, namespace: str, name_part: str, labels: Mapping[str, str] | None = None) -> ProbePod:
+        """Create a probe pod that listens on `ECHO_PORT`, without waiting for it. `title` is its name in messages."""
+        name = f"stranger-{name_part}-{self._mark}"
+        self._create("pods", name, namespace, _pod_manifest(self._prepare_image_source(namespace, name)), labels)
         return ProbePod(title, namespace, name)
 
-    def add_free(self, title: str, namespace: str, word: str) -> ProbePod:
-        """As `add`, with a NetworkPolicy that allows all egress; no other policy selects it by a label."""
-        return self._add_with_policy(title, namespace, word, {"policyTypes": ["Egress"], "egress": [{}]})
+    def add_free(self, title: str, namespace: str, name_part: str) -> ProbePod:
+        """Create a probe pod with a NetworkPolicy that allows all its egress. No other policy selects it by label."""
+        return self._add_with_policy(title, namespace, name_part, {"policyTypes": ["Egress"], "egress": [{}]})
 
-    def add_isolated(self, title: str, namespace: str, word: str) -> ProbePod:
-        """As `add`, with a NetworkPolicy that denies all ingress."""
-        return self._add_with_policy(title, namespace, word, {"policyTypes": ["Ingress"]})
+    def add_isolated(self, title: str, namespace: str, name_part: str) -> ProbePod:
+        """Create a probe pod with a NetworkPolicy that denies all its ingress."""
+        return self._add_with_policy(title, namespace, name_part, {"policyTypes": ["Ingress"]})
 
-    def _add_with_policy(self, title: str, namespace: str, word: str, rules: Json) -> ProbePod:
-        name = f"stranger-{word}-{self._mark}"
-        spec = {"podSelector": {"matchLabels": {_MARK: name}}, **rules}
+    def _add_with_policy(self, title: str, namespace: str, name_part: str, rules: Json) -> ProbePod:
+        """Create a probe pod, and a NetworkPolicy with these rules that selects only that pod."""
+        name = f"stranger-{name_part}-{self._mark}"
+        spec = {"podSelector": {"matchLabels": {_PROBE_LABEL: name}}, **rules}
         policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "spec": spec}
         self._create("networkpolicies", name, namespace, policy)
-        return self.add(title, namespace, word, {_MARK: name})
+        return self.add(title, namespace, name_part, {_PROBE_LABEL: name})
 
-    def wait(self, strangers: Sequence[ProbePod]) -> dict[str, str]:
+    def wait(self, pods: Sequence[ProbePod]) -> dict[str, str]:
         """Wait until the pods are ready, and return their addresses by name. Raises Unknown on timeout."""
 
-        def observe(_: Deadline) -> list[str]:
-            waiting = [body for body in map(self._body, strangers) if not is_ready(body)]
+        def describe_unready_pods(_: Deadline) -> list[str]:
+            waiting = [body for body in map(self._read_pod, pods) if not is_ready(body)]
             return [f"{body['metadata']['name']} {not_started(body.get('status', {}))}".strip() for body in waiting]
 
         try:
-            eventually(observe, equal_to([]), _READY_S, "The suite's own pods must run")
+            eventually(describe_unready_pods, equal_to([]), _READY_S, "holdfast's probe pods must become ready")
         except Broken as error:  # these are holdfast's own pods, so no promise is broken
             raise Unknown(explanation_of(error)) from error
-        for pod in strangers:
-            if self._needs_copy(pod.namespace):
+        for pod in pods:
+            if self._needs_pull_secret_copy(pod.namespace):
                 self.cluster.delete("secrets", pod.name, pod.namespace)  # now, because a killed run would leave it
-        return {pod.name: str(self._body(pod)["status"]["podIP"]) for pod in strangers}
+        return {pod.name: str(self._read_pod(pod)["status"]["podIP"]) for pod in pods}
 
-    def _needs_copy(self, namespace: str) -> bool:
-        """Whether the pull secret must be copied: a pod can use only Secrets of its own namespace."""
+    def _needs_pull_secret_copy(self, namespace: str) -> bool:
+        """Return whether the pull secret must be copied here, since a pod can use only Secrets of its own
+        namespace.
+        """
         return bool(self.source.pull_secret) and namespace != NAMESPACE
 
-    def _source_in(self, namespace: str, name: str) -> Source:
-        """Where the pod of this name comes from; a copy of the pull secret has the pod's name."""
-        if not self._needs_copy(namespace):
+    def _prepare_image_source(self, namespace: str, name: str) -> Source:
+        """Return the image settings for the pod `name`, first copying the pull secret under that name if needed."""
+        if not self._needs_pull_secret_copy(namespace):
             return self.source
-        key = self.cluster.get("secrets", self.source.pull_secret, NAMESPACE)
-        copy = {"apiVersion": "v1", "kind": "Secret", "type": key["type"], "data": key["data"]}
+        secret = self.cluster.get("secrets", self.source.pull_secret, NAMESPACE)
+        copy = {"apiVersion": "v1", "kind": "Secret", "type": secret["type"], "data": secret["data"]}
         self._create("secrets", name, namespace, copy)
         return self.source.model_copy(update={"pull_secret": name})
 
-    def _body(self, one: ProbePod) -> Json:
-        return self.cluster.get("pods", one.name, one.namespace)
+    def _read_pod(self, pod: ProbePod) -> Json:
+        return self.cluster.get("pods", pod.name, pod.namespace)
 
 
 def remove_left(cluster: Cluster, older_than: float = LIFE_S, runs: Collection[str] | None = None) -> list[str]:
-    """Deletes probe namespaces that killed runs left, if old enough and of these `runs`; returns a line for each.
+    """Delete the probe namespaces that killed runs have left, and return a message for each.
 
-    Does nothing if the account may not list namespaces: it cannot have created any.
+    Only those older than `older_than` seconds are deleted, and only those of `runs` if given. Nothing happens if the
+    account may not list namespaces, since it cannot have created any.
     """
     try:
-        found = [one["metadata"] for one in cluster.list("namespaces", labels=f"{_MARK}=home")]
+        candidates = [namespace["metadata"] for namespace in cluster.list("namespaces", labels=f"{_PROBE_LABEL}=home")]
     except Forbidden:
         return []
     now = cluster.now()
-    left = [
-        one
-        for one in found
-        if "deletionTimestamp" not in one
-        and (runs is None or one["labels"]["holdfast.dev/run"] in runs)
-        and (now - datetime.fromisoformat(one["creationTimestamp"])).total_seconds() >= older_than
+    abandoned = [
+        metadata
+        for metadata in candidates
+        if "deletionTimestamp" not in metadata
+        and (runs is None or metadata["labels"]["holdfast.dev/run"] in runs)
+        and (now - datetime.fromisoformat(metadata["creationTimestamp"])).total_seconds() >= older_than
     ]
-    for one in left:
-        cluster.delete("namespaces", one["name"])
-    return [f"{one['name']} (run {one['labels']['holdfast.dev/run']}): removed with its pods" for one in left]
+    for metadata in abandoned:
+        cluster.delete("namespaces", metadata["name"])
+    return [
+        f"{metadata['name']} (run {metadata['labels']['holdfast.dev/run']}): removed with its pods"
+        for metadata in abandoned
+    ]
 
 
-def _pod(source: Source) -> Json:
+def _pod_manifest(source: Source) -> Json:
+    """Return the manifest, without metadata, of a small pod that serves HTTP on `ECHO_PORT`."""
     container = {
         "name": CONTAINER,
         "image": source.image,
         "imagePullPolicy": "IfNotPresent",
         "command": ["python3", "-B", "-m", "http.server", "--directory", "/opt", str(ECHO_PORT)],
         "readinessProbe": {"tcpSocket": {"port": ECHO_PORT}, "periodSeconds": 1, "timeoutSeconds": 2},
-        # Small, and counted: a namespace with a quota takes nothing else.
+        # A namespace with a ResourceQuota admits only pods with requests and limits.
         "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "96Mi"}},
         "securityContext": RESTRICTED | {"readOnlyRootFilesystem": True},
         **LIVENESS,

@@ -15,37 +15,37 @@ from holdfast.observer.private import FetchedFacts
 from holdfast.observer.sample_progress import sample_progress
 from holdfast.verdicts.attempts import Attempt, Journal
 
-LOOK_S = 0.25  # seconds between two reads of a journal while something is waited for
-_FLUSH_S = 0.01  # seconds between two reads while a line is on its way to the file
-_MOST_PIECES = 200  # of 1 MB each: more lines than any run can write
-_LAST_PIECE = 250_000  # bytes: the agent has not cut off a shorter one
-_READ_S = 3.0  # seconds for one piece: reading is repeated anyway, and a node that was cut off must not hold it up
+LOOK_S = 0.25  # the poll interval for a journal
+_FLUSH_S = 0.01  # the poll interval while a known line is being flushed
+_MAX_CHUNKS = 200  # of 1 MB each: more than any run can write
+_LAST_CHUNK_BYTES = 250_000  # a shorter chunk has reached the end of the file
+_READ_S = 3.0  # per chunk; reads are repeated anyway, and a partitioned node must not block them
 
 
 class ObserverError(ExplainedError):
-    """The observer could not be reached, or refused: nothing was learnt about the system under test."""
+    """The observer was unreachable or rejected a request. This says nothing about the system under test."""
 
 
 class AgentLine(Protocol):
-    """One agent, as a run needs it."""
+    """The client interface through which a probe run talks to an agent."""
 
     node: str
 
     def call(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> dict[str, Any]:
-        """One exchange of JSON. Raises ObserverError."""
+        """Send a JSON request to the agent's API, and return the parsed response. Raises `ObserverError`."""
 
     def lines(self, run: str, start: int, within: float) -> bytes:
-        """Lines of a run from a byte on. Raises ObserverError."""
+        """Return a chunk of the named run's journal, from byte offset `start`. Raises `ObserverError`."""
 
     def clock(self) -> ClockReading:
-        """The agent's clock against the suite's. Raises ObserverError."""
+        """Measure the offset of the agent's clock from the local one. Raises `ObserverError`."""
 
 
 class ProbeRun:
-    """A run under way in the cluster. It goes on when the suite dies, and ends by its own deadline.
+    """Controls probes that are running in the cluster. If holdfast dies, they continue until their deadline.
 
-    Times are seconds on the monotonic clock of the agent's node; `to_suite_time` makes runs on two nodes
-    comparable, right to within `clock.uncertainty` seconds.
+    Times are seconds on the monotonic clock of the agent's node. `to_suite_time` makes runs on two nodes comparable, to
+    within `clock.uncertainty` seconds.
     """
 
     def __init__(
@@ -57,9 +57,9 @@ class ProbeRun:
         private: FetchedFacts | None = None,
     ) -> None:
         self.name = name
-        self.private, self._lacks_private = private, False
+        self.private, self._has_unfetched_facts = private, False
         self.clock = agent.clock()
-        self._agent, self._within, self._suite_clock = agent, within, clock
+        self._agent, self._within, self._local_clock = agent, within, clock
         self._journal = Journal()
 
     @property
@@ -71,95 +71,104 @@ class ProbeRun:
         return self._agent
 
     def sources(self) -> Sequence[tuple[AgentLine, int]]:
-        """For a second reader: each agent whose `lines` change nothing, and how many bytes have been read of it."""
+        """Return each underlying agent with the journal bytes read so far, so that another reader can follow them."""
         joined = getattr(self._agent, "sources", None)
         return joined() if joined else [(self._agent, self._journal.bytes_read)]
 
     @property
     def journal(self) -> Journal:
-        """What has been read so far."""
+        """The part of the journal that has been read so far."""
         return self._journal
 
     @property
     def marks(self) -> dict[str, float]:
-        """The marks that have been set, by name."""
+        """The times of the named marks in the journal, such as the start of a fault."""
         return dict(self._journal.marks)
 
     def mark(self, name: str) -> float:
-        """Writes a moment into the journal; the moment lies between this call's start and its end.
+        """Write a named timestamp into the journal, and return its time on the agent's clock.
 
-        What is done after it returns is later than the mark, what was done before the call is earlier: marks before
-        and after an injection enclose it, whatever the clocks show.
+        The timestamp is taken during this call. So marks before and after a fault's injection enclose it, whatever the
+        offset between the clocks.
         """
-        answer = self._agent.call("POST", f"runs/{self.name}/mark", {"name": name}, self._within)
-        self._journal.marks[name] = float(answer["at"])
-        return float(answer["at"])
+        response = self._agent.call("POST", f"runs/{self.name}/mark", {"name": name}, self._within)
+        self._journal.marks[name] = float(response["at"])
+        return float(response["at"])
 
     def allow(self, most: float, *, dense: bool = False) -> None:
-        """Adds attempts between the steady ones, as many as the target takes, up to `most` per second in all.
+        """Raise the request rate as far as the target can handle, up to `most` per second in total.
 
-        `dense`: no more than it has taken so far, however many fail from now on. Raises ObserverError.
+        With `dense`, hold the highest rate that has worked so far, even if requests fail. Raises `ObserverError`.
         """
         self._agent.call("POST", f"runs/{self.name}/pace", {"most": most, "dense": dense}, self._within)
 
     def keep_rate(self) -> None:
-        """Strain no longer lowers the steady rate: for a promise about bearing a load. Raises ObserverError."""
+        """Turn backoff off, so that a load test keeps its rate even if the target struggles. Raises
+        `ObserverError`.
+        """
         self._agent.call("POST", f"runs/{self.name}/keep-rate", {}, self._within)
 
     def brake(self, *, armed: bool) -> None:
-        """While armed, the agent ends the run when most attempts fail or hang. A mark releases it. ObserverError."""
+        """Arm or disarm the emergency brake, which stops the traffic when most attempts fail or hang.
+
+        Setting a mark also disarms it. Raises `ObserverError`.
+        """
         self._agent.call("POST", f"runs/{self.name}/brake", {"armed": armed}, self._within)
 
     def read_past(self, mark: str) -> Journal:
         """Read the journal until it has every attempt that ended before this mark. Raises ObserverError or Unknown."""
 
-        def arrived(_: object) -> bool:
+        def read_and_check_mark(_: object) -> bool:
             if mark not in self._journal.read_marks and not self._journal.ended:
-                self._read_piece()
+                self._read_chunk()
             return mark in self._journal.read_marks or self._journal.ended
 
         reason = "The observer's journal cannot be read"
-        pause = steadily(_FLUSH_S, self._suite_clock)
+        pause = steadily(_FLUSH_S, self._local_clock)
         try:
-            eventually(arrived, equal_to(True), self._within, reason, pause=pause, clock=self._suite_clock)
+            eventually(read_and_check_mark, equal_to(True), self._within, reason, pause=pause, clock=self._local_clock)
         except Broken as error:
             raise Unknown(explanation_of(error)) from error
         return self._journal
 
-    def _read_piece(self) -> int:
-        piece = self._agent.lines(self.name, self._journal.bytes_read, min(self._within, _READ_S))
-        self._journal.feed(piece)
-        self._lacks_private |= b'"facts"' in piece
-        if self.private and self._lacks_private:  # at once: the agent has little memory, and loses it at a restart
+    def _read_chunk(self) -> int:
+        """Read the journal's next chunk, and any sensitive results that belong to it. Return the chunk's size."""
+        chunk = self._agent.lines(self.name, self._journal.bytes_read, min(self._within, _READ_S))
+        self._journal.feed(chunk)
+        self._has_unfetched_facts |= b'"facts"' in chunk
+        if (
+            self.private and self._has_unfetched_facts
+        ):  # at once: the agent has little memory, and loses it at a restart
             self.private.fetch(self._within)
-            self._lacks_private = False
-        return len(piece)
+            self._has_unfetched_facts = False
+        return len(chunk)
 
     def read(self) -> Journal:
-        """Reads what has been written since the last time. Raises ObserverError."""
-        for _ in range(_MOST_PIECES):
-            if self._read_piece() < _LAST_PIECE:  # under dense traffic an empty one would never come
+        """Fetch the new lines from the agent, and return the updated journal. Raises `ObserverError`."""
+        for _ in range(_MAX_CHUNKS):
+            if self._read_chunk() < _LAST_CHUNK_BYTES:  # under dense traffic an empty one would never come
                 break
         return self._journal
 
     def attempts(self, probe: str = "") -> list[Attempt]:
-        """All attempts so far, or those of one probe, read again. Raises ObserverError."""
+        """Refresh the journal, and return all attempts, or those of one probe. Raises `ObserverError`."""
         return self.read().attempts(probe)
 
     def confirmed(self, probe: str = "", since: float = float("-inf")) -> int:
-        """How many attempts that began at `since` or later have been confirmed."""
+        """Return the number of successful attempts that started at `since` or later."""
         return sum(attempt.ok and attempt.start >= since for attempt in self.attempts(probe))
 
     def wait_confirmed(
         self, count: int, probe: str, within: float, since: float = float("-inf"), unless: Callable[[], bool] = bool
     ) -> int:
-        """Wait until so many attempts are confirmed, or `unless` holds. Raise Unknown after `within` seconds.
+        """Wait for `count` successful attempts, or until `unless` returns True, and return their number.
 
-        Slow traffic gets that time again and again, as long as each period brings new confirmations.
+        Raises `Unknown` after `within` seconds. For slow traffic, the timeout restarts as long as there are new
+        successes.
         """
         reason = f"{count} confirmed {probe} attempts are needed for a verdict"
         enough: ComplaintMatcher[int] = without_complaints(
-            f"at least {count}", lambda seen: [] if seen >= count or unless() else [f"was {seen}"]
+            f"at least {count}", lambda actual: [] if actual >= count or unless() else [f"was {actual}"]
         )
         confirmed = 0
         with sample_progress(count) as show:
@@ -179,24 +188,25 @@ class ProbeRun:
             )
 
     def wait_end(self, within: float) -> Journal:
-        """Waits until the run is over and everything has been read; Unknown when it is not within `within` seconds."""
-        reason = "The observer's run must come to its end"
+        """Wait until the run has ended, and return its whole journal. Raises `Unknown` after `within` seconds."""
+        reason = "The observer's probes must finish"
         self._wait(lambda: self.read().ended, equal_to(True), within, reason)
         return self._journal
 
     def stop(self, within: float = 30.0) -> Journal:
-        """No further attempts; waits for those under way (at most `within` seconds) and reads the rest."""
+        """Stop the probes, wait up to `within` seconds for attempts in flight, and return the whole journal."""
         self._agent.call("POST", f"runs/{self.name}/stop", {}, self._within)
         self.wait_end(within)
         self.clock = self.clock.joined(self._agent.clock())
         return self._journal
 
     def to_suite_time(self, moment: float) -> float:
-        """A moment of this run on the suite's own monotonic clock."""
+        """Convert a time in this run's journal to holdfast's local monotonic clock."""
         return self.clock.to_ours(moment)
 
     def _wait(self, observe: Callable[[], Any], matcher: Any, within: float, reason: str) -> Any:
-        # While its node is cut off the agent cannot be reached; it goes on, and is read when it can be.
+        """Poll `observe` until its result matches, and return that. Raises `Unknown` after `within` seconds."""
+        # An agent on a partitioned node is unreachable but keeps running, so errors are retried.
         try:
             return eventually(
                 lambda _: observe(),
@@ -204,8 +214,8 @@ class ProbeRun:
                 within,
                 reason,
                 retrying=(ObserverError,),
-                pause=steadily(LOOK_S, self._suite_clock),
-                clock=self._suite_clock,
+                pause=steadily(LOOK_S, self._local_clock),
+                clock=self._local_clock,
             )
         except Broken as error:
             raise Unknown(explanation_of(error)) from error

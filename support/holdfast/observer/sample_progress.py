@@ -18,6 +18,7 @@ def sample_progress(needed: int) -> Iterator[Callable[[int], int]]:
     first_count: int | None = None
 
     def show(count: int) -> int:
+        """Update the progress line with this number of requests, and return the number."""
         nonlocal first_count
         if first_count is None:
             first_count = count

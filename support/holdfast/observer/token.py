@@ -1,6 +1,7 @@
-"""The token that an observer demands. Its pods name the object that holds it, so whoever may read that can ask them.
+"""The token that authenticates requests to the observer. Whoever can read it from the API can query the observer.
 
-That is a Secret; for an account that may make none, a ConfigMap. Pods on the network can read neither.
+It is stored in a Secret, or in a ConfigMap if the account may not create Secrets. Pods that merely have network access
+can read neither.
 """
 
 from __future__ import annotations
@@ -16,33 +17,33 @@ from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.install import INSTANCE, MANAGED, NAMESPACE
 
 _VARIABLE = "OBSERVER_TOKEN"
-_IN_CONFIG_MAP = "-c"  # after the name of such an observer
+_CONFIG_MAP_SUFFIX = "-c"  # ends the name of an observer whose token is in a ConfigMap
 _KINDS = {"secretKeyRef": "secrets", "configMapKeyRef": "configmaps"}
 _BYTES = 32
 
 
 def usable_name(cluster: Cluster, name: str) -> str:
-    """The name of the observer of this version whose token the account can keep. Raises ApiError."""
+    """Return the observer's name, with the suffix "-c" if RBAC forces its token into a ConfigMap. Raises
+    `ApiError`.
+    """
     try:
         cluster.get("secrets", f"{name}-token", NAMESPACE)
     except Forbidden:
-        return name + _IN_CONFIG_MAP
+        return name + _CONFIG_MAP_SUFFIX
     except NotFound:
-        return name if cluster.allowed("create", "secrets", NAMESPACE) else name + _IN_CONFIG_MAP
+        return name if cluster.allowed("create", "secrets", NAMESPACE) else name + _CONFIG_MAP_SUFFIX
     return name
 
 
 def provide(cluster: Cluster, workload: Json) -> None:
-    """Makes the token unless it is there, and lets the pods of a workload that is yet to be made have it."""
+    """Create the observer's token unless it exists, and add it to the environment in the workload's manifest."""
     name, token = workload["metadata"]["name"], secrets.token_urlsafe(_BYTES)
     metadata = {"name": f"{name}-token", "labels": {**MANAGED, INSTANCE: name}}
-    if name.endswith(_IN_CONFIG_MAP):
+    if name.endswith(_CONFIG_MAP_SUFFIX):
         reference, body = "configMapKeyRef", {"kind": "ConfigMap", "data": {"token": token}}
     else:
-        reference, body = (
-            "secretKeyRef",
-            {"kind": "Secret", "data": {"token": base64.b64encode(token.encode()).decode()}},
-        )
+        reference = "secretKeyRef"
+        body = {"kind": "Secret", "data": {"token": base64.b64encode(token.encode()).decode()}}
     with contextlib.suppress(Conflict):
         cluster.create(_KINDS[reference], {"apiVersion": "v1", "metadata": metadata, **body}, NAMESPACE)
     variable = {"name": _VARIABLE, "valueFrom": {reference: {"name": metadata["name"], "key": "token"}}}
@@ -50,9 +51,17 @@ def provide(cluster: Cluster, workload: Json) -> None:
 
 
 def headers_for(cluster: Cluster, pod: Json) -> dict[str, str]:
-    """What an agent wants to see; nothing for one of an earlier release. Raises ApiError."""
-    variables = (one for container in pod["spec"].get("containers", []) for one in container.get("env", []))
-    for reference, where in next((one["valueFrom"] for one in variables if one["name"] == _VARIABLE), {}).items():
-        kept = cluster.get(_KINDS[reference], where["name"], NAMESPACE)["data"][where["key"]]
-        return {TOKEN_HEADER: base64.b64decode(kept).decode() if _KINDS[reference] == "secrets" else kept}
+    """Return the authentication header for an observer pod; {} for an earlier release's. Raises `ApiError`."""
+    for reference, location in _token_source(pod).items():
+        stored = cluster.get(_KINDS[reference], location["name"], NAMESPACE)["data"][location["key"]]
+        return {TOKEN_HEADER: base64.b64decode(stored).decode() if _KINDS[reference] == "secrets" else stored}
+    return {}
+
+
+def _token_source(pod: Json) -> Json:
+    """Return the `valueFrom` of the pod's token variable, or {} if it has none."""
+    for container in pod["spec"].get("containers", []):
+        for variable in container.get("env", []):
+            if variable["name"] == _VARIABLE:
+                return dict(variable["valueFrom"])
     return {}

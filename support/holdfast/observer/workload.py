@@ -1,7 +1,7 @@
 """Installs one of holdfast's own workloads, with its code in a ConfigMap.
 
-Its name ends in a digest of its code, manifest and image. So no installation changes another's pods: a new version
-comes beside the old one, which goes when the new one works and nobody else uses it.
+Its name ends in a digest of its code, manifest and image, so no installation changes another's pods. A new version is
+installed next to the old one, which is removed once the new one works and nobody else uses the old one.
 """
 
 from __future__ import annotations
@@ -37,14 +37,14 @@ from holdfast.observer.instances import DAEMONSETS, Instance, installed, stopped
 from holdfast.observer.own_pods import LIVENESS, outside_mesh
 from holdfast.profiles.observer import OWN_IMAGE, Source
 
-_NAME = "THE-NAME"  # stands for the workload's name in its manifest
-_ASKED = "holdfast.dev/asked-again"
+_NAME_PLACEHOLDER = "THE-NAME"  # stands for the workload's name in its manifest
+_RETRY_ANNOTATION = "holdfast.dev/asked-again"
 _DIGEST_LENGTH = 10  # hexadecimal digits; enough to tell the versions in one cluster apart
 
 
 @dataclass(frozen=True, slots=True)
 class Installing:
-    """A workload that exists, and that nobody removes meanwhile."""
+    """A workload that is being installed: it exists, and is protected from removal."""
 
     instance: Instance
     found: Json
@@ -53,19 +53,24 @@ class Installing:
 
 @dataclass(frozen=True, slots=True)
 class OwnWorkload:
-    """One workload of the suite: a manifest that holds it last, and the code that is mounted into it."""
+    """The observer or the janitor: a manifest whose last document is the workload, and the code mounted into it."""
 
     kind: str  # lower-case plural: "daemonsets" or "deployments"
     role: str
     manifest: Path
     code: Sequence[Path]  # Python files
-    packages: Sequence[str] = ()  # that the code needs, by their names in the package index; they go with it
+    packages: Sequence[str] = ()  # the distributions that the code needs, which are mounted with it
     variables: Mapping[str, str] = field(default_factory=dict)  # for its container, beside those in the manifest
     in_mesh: bool = False  # whether its pods may get a sidecar
 
     def name_for(self, source: Source) -> str:
-        """It sorts before `observer`: of two agents on a node, the client of an earlier release takes the last."""
-        digest = hashlib.sha256(json.dumps([self._manifest(source, _NAME), self._code()], sort_keys=True).encode())
+        """Return the workload's name, which ends in a digest of its code, manifest and image.
+
+        The name must sort before `observer`: of two agents on a node, an earlier release's client uses the last.
+        """
+        digest = hashlib.sha256(
+            json.dumps([self._render_manifest(source, _NAME_PLACEHOLDER), self._code()], sort_keys=True).encode()
+        )
         for path, content in sorted(self._package_files().items()):
             digest.update(path.encode() + content)
         return f"holdfast-{self.role}-{digest.hexdigest()[:_DIGEST_LENGTH]}"
@@ -81,77 +86,83 @@ class OwnWorkload:
         prepare: Callable[[Json], None] = lambda _: None,
         needed: Callable[[], bool] = lambda: False,
     ) -> Iterator[Installing]:
-        """Makes the workload if need be, without pods; the block joins it and waits for them.
+        """Create the workload without pods, if needed. The caller's block then starts its pods and waits for them.
 
-        After the block the profiles of these namespaces leave its other versions. If the block fails, they leave this
-        one instead, unless it works or is `needed` all the same. `prepare` gets the workload before it is made.
-        Raises ApiError, and CannotRun if admission control denies any of it.
+        On success, these namespaces are unregistered from the workload's other versions. On failure, they are
+        unregistered from this one, unless it has a Ready pod or `needed` returns True. `prepare` may change the
+        manifest before it is created. Raises `ApiError`, and `CannotRun` if admission control denies an object.
         """
         instance = Instance(cluster, self.kind, name)
-        with presence.installing(cluster, namespaces) as present:
+        with presence.installing(cluster, namespaces) as heartbeat:
             try:
                 others: list[presence.Entry] = []
                 with contextlib.suppress(NotFound, Forbidden):  # the namespace is missing, or being deleted
-                    others = present.use(name)
-                found = instance.read()
-                if found and not owns_object(self.kind, found["metadata"]):
+                    others = heartbeat.use(name)
+                existing = instance.read()
+                if existing and not owns_object(self.kind, existing["metadata"]):
                     raise NotOwned(f"The {title(self.kind, name, NAMESPACE)}")
-                if not found or not _has_ready_pods(found) or not parts.are_there(cluster, found):
+                if not existing or not _has_ready_pods(existing) or not parts.are_there(cluster, existing):
                     ensure_namespace(cluster)
-                    others = present.use(name)
-                    found = self._make(instance, source, prepare)
-                yield Installing(instance, found, not any(name in one.uses for one in others))
+                    others = heartbeat.use(name)
+                    existing = self._create_without_pods(instance, source, prepare)
+                yield Installing(instance, existing, not any(name in run.uses for run in others))
             except BaseException as error:
-                _withdraw(instance, present, namespaces, needed, error)
-                if isinstance(error, ApiError) and (words := denial(error)):
-                    raise denied(self.role, words) from error
+                _roll_back_install(instance, heartbeat, namespaces, needed, error)
+                if isinstance(error, ApiError) and (message := denial(error)):
+                    raise denied(self.role, message) from error
                 raise
             with contextlib.suppress(ApiError):  # the next run tries again
-                self._retire(instance, namespaces, is_new=not users_of(found).keys() >= {*namespaces})
+                self._leave_old_versions(instance, namespaces, is_new=not users_of(existing).keys() >= {*namespaces})
 
-    def rehearse(self, dry: Cluster, name: str, source: Source, prepare: Callable[[Json], None]) -> Json:
-        """Makes its objects by dry runs, and returns the workload. Raises ApiError."""
-        *before, workload = self._objects(source, name)
-        for body in before:
-            _apply(dry, body)
+    def rehearse(self, dry_run_cluster: Cluster, name: str, source: Source, prepare: Callable[[Json], None]) -> Json:
+        """Create the workload's objects as server-side dry runs, and return its manifest. Raises `ApiError`."""
+        *prerequisites, workload = self._objects(source, name)
+        for body in prerequisites:
+            _apply(dry_run_cluster, body)
         prepare(workload)
-        workload = _merged(workload, {"spec": stopped(self.kind)}) if self.kind == DAEMONSETS else workload
+        workload = _deep_merge(workload, {"spec": stopped(self.kind)}) if self.kind == DAEMONSETS else workload
         with contextlib.suppress(Conflict):  # it has passed admission
-            dry.create(self.kind, workload, NAMESPACE)
+            dry_run_cluster.create(self.kind, workload, NAMESPACE)
         return workload
 
-    def _make(self, instance: Instance, source: Source, prepare: Callable[[Json], None]) -> Json:
+    def _create_without_pods(self, instance: Instance, source: Source, prepare: Callable[[Json], None]) -> Json:
+        """Create the workload, scaled to zero, and what it needs. If it exists, prompt its controller to retry."""
         cluster = instance.cluster
-        *before, workload = self._objects(source, instance.name)
-        for body in before:
+        *prerequisites, workload = self._objects(source, instance.name)
+        for body in prerequisites:
             _apply(cluster, body)
         prepare(workload)
         with contextlib.suppress(Conflict):
-            return cluster.create(self.kind, _merged(workload, {"spec": stopped(self.kind)}), NAMESPACE)
+            return cluster.create(self.kind, _deep_merge(workload, {"spec": stopped(self.kind)}), NAMESPACE)
         # The controller backs off after failed creations; a change makes it retry.
-        asked = {"metadata": {"annotations": {_ASKED: cluster.now().isoformat()}}}
-        return cluster.patch(self.kind, instance.name, asked, NAMESPACE)
+        retry_patch = {"metadata": {"annotations": {_RETRY_ANNOTATION: cluster.now().isoformat()}}}
+        return cluster.patch(self.kind, instance.name, retry_patch, NAMESPACE)
 
-    def _retire(self, current: Instance, namespaces: Collection[str], *, is_new: bool) -> None:
-        """Accounts of one team may differ in where they keep the token: such twins do not supersede each other.
+    def _leave_old_versions(self, current: Instance, namespaces: Collection[str], *, is_new: bool) -> None:
+        """Unregister these namespaces from the workload's other versions, and remove versions that nobody uses.
 
-        A user that `is_new` also takes off those whose namespace is gone, as a pipeline's is after each run.
+        Workloads that differ only in where the token is stored count as one version, since a team's accounts may need
+        both. If a namespace is a new user (`is_new`), also unregister deleted namespaces, which pipelines leave behind.
         """
+        if not namespaces:
+            return
         cluster = current.cluster
-        for found in installed(cluster, self.kind, self.role) if namespaces else ():
-            name, users = found["metadata"]["name"], users_of(found).keys()
-            twin = name.startswith(current.name) or current.name.startswith(name)
-            leaving = {one for one in users - namespaces if is_new and not has_namespace(cluster, one)}
-            leaving |= set() if twin else users & namespaces
+        for existing in installed(cluster, self.kind, self.role):
+            name, users = existing["metadata"]["name"], users_of(existing).keys()
+            is_same_version = name.startswith(current.name) or current.name.startswith(name)
+            leaving = {user for user in users - namespaces if is_new and not has_namespace(cluster, user)}
+            if not is_same_version:
+                leaving |= users & namespaces
             if leaving and name == current.name:
                 current.leave(leaving, shrink=False)
             elif leaving:
                 with presence.removing(cluster) as runs:
-                    if not any(name in one.uses for one in runs):  # else a later run retires it
+                    if not any(name in run.uses for run in runs):  # else a later run retires it
                         _release(Instance(cluster, self.kind, name), leaving)
 
-    def _manifest(self, source: Source, name: str) -> list[Json]:
-        text = self.manifest.read_text(encoding="utf-8").replace(_NAME, name)
+    def _render_manifest(self, source: Source, name: str) -> list[Json]:
+        """Return the manifest's objects, with the name, image, variables and security settings filled in."""
+        text = self.manifest.read_text(encoding="utf-8").replace(_NAME_PLACEHOLDER, name)
         bodies = list(yaml.safe_load_all(text))
         template = bodies[-1]["spec"]["template"]
         spec = template["spec"]
@@ -164,13 +175,16 @@ class OwnWorkload:
         return bodies
 
     def _code(self) -> dict[str, str]:
+        """Return the source of each Python file to mount, by file name."""
         return {file.name: file.read_text(encoding="utf-8") for file in self.code}
 
     def _package_files(self) -> dict[str, bytes]:
+        """Return the files of the Python packages that the workload needs, by path."""
         return distributions.pure_files(distributions.needed(self.packages))
 
-    def _objects(self, source: Source, name: str = _NAME) -> list[Json]:
-        *before, workload = self._manifest(source, name)
+    def _objects(self, source: Source, name: str = _NAME_PLACEHOLDER) -> list[Json]:
+        """Return all objects to create, in order: the prerequisites, the ConfigMap with the code, and the workload."""
+        *prerequisites, workload = self._render_manifest(source, name)
         config_map = {
             "apiVersion": "v1",
             "kind": "ConfigMap",
@@ -179,7 +193,7 @@ class OwnWorkload:
         }
         if files := self._package_files():
             config_map["binaryData"] = {"packages.zip": base64.b64encode(distributions.zipped(files)).decode()}
-        return [*before, config_map, workload]
+        return [*prerequisites, config_map, workload]
 
 
 def _apply(cluster: Cluster, body: Json) -> None:
@@ -192,32 +206,32 @@ def _apply(cluster: Cluster, body: Json) -> None:
             raise
 
 
-def _withdraw(
+def _roll_back_install(
     instance: Instance,
-    present: presence.Presence,
+    heartbeat: presence.Presence,
     namespaces: Collection[str],
     needed: Callable[[], bool],
     error: BaseException,
 ) -> None:
-    """Remove a failed installation. Raises Refusal if it has to stay."""
+    """Remove a failed installation, unless it works or is still needed. Raises `Refusal` if the removal fails."""
     try:
         if instance.works() or needed() or is_foreign(instance.cluster, instance.kind, instance.name, NAMESPACE):
             return
-        present.drop(instance.name)
+        heartbeat.drop(instance.name)
         with presence.removing(instance.cluster) as runs:
             if not any(instance.name in run.uses for run in runs):  # otherwise the last run to give up removes it
                 _release(instance, namespaces)
-    except ApiError as trouble:
-        if isinstance(error, NotInstalled) and not isinstance(trouble, NotFound):
-            sentence = f"{error.explanation.headline.rstrip('.')}. It could not be removed again ({trouble})."
+    except ApiError as removal_error:
+        if isinstance(error, NotInstalled) and not isinstance(removal_error, NotFound):
+            sentence = f"{error.explanation.headline.rstrip('.')}. It could not be removed again ({removal_error})."
             raise Refusal(sentence, "Remove it: holdfast uninstall", ExitCode.PLATFORM_FAILED) from error
 
 
 def _release(instance: Instance, namespaces: Collection[str]) -> None:
-    """Of a workload that no run uses."""
+    """Unregister these namespaces from a workload that no run is using, and delete it if no users remain."""
     with contextlib.suppress(NotFound):
         instance.leave(namespaces, shrink=True)
-    if not (found := instance.read()) or not users_of(found):  # read afterwards: the last two may leave at once
+    if not (existing := instance.read()) or not users_of(existing):  # read afterwards: the last two may leave at once
         instance.remove()
 
 
@@ -226,6 +240,6 @@ def _has_ready_pods(workload: Json) -> bool:
     return bool(status.get("numberReady") or status.get("readyReplicas"))
 
 
-def _merged(body: Json, change: Json) -> Json:
-    inner = {key: _merged(body[key], one) for key, one in change.items() if isinstance(body.get(key), dict)}
+def _deep_merge(body: Json, change: Json) -> Json:
+    inner = {key: _deep_merge(body[key], value) for key, value in change.items() if isinstance(body.get(key), dict)}
     return body | change | inner

@@ -1,4 +1,4 @@
-"""The observer's pod as a process: its ConfigMap, its variables, and a Python that has no package of this machine."""
+"""Runs the observer's pod as a local process, with its ConfigMap and variables but no installed packages."""
 
 from __future__ import annotations
 
@@ -20,27 +20,30 @@ TOKEN = "key"
 
 
 def unpacked(files: Mapping[str, bytes], folder: Path) -> Path:
+    """Write the files into the folder, and return the folder."""
     for path, content in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_bytes(content)
     return folder
 
 
-def output_with(path: Path | str, *words: str) -> str:
-    """What Python prints when it has only the standard library and this path."""
-    ran = subprocess.run([PYTHON, "-S", *words], env={"PYTHONPATH": str(path)}, capture_output=True, text=True)
-    assert ran.returncode == 0, ran.stderr
-    return ran.stdout.strip()
+def output_with(path: Path | str, *arguments: str) -> str:
+    """Run Python with only the standard library and this path, and return its output."""
+    completed = subprocess.run(
+        [PYTHON, "-S", *arguments], env={"PYTHONPATH": str(path)}, capture_output=True, text=True
+    )
+    assert completed.returncode == 0, completed.stderr
+    return completed.stdout.strip()
 
 
-def output_in_pod(folder: Path, *words: str, profiles: Collection[Profile] = ()) -> str:
-    """What Python prints when it has only the observer's bundle."""
-    return output_with(unpacked(bundle_for(profiles).files, folder), *words)
+def output_in_pod(folder: Path, *arguments: str, profiles: Collection[Profile] = ()) -> str:
+    """Run Python with only the standard library and the observer's bundle, and return its output."""
+    return output_with(unpacked(bundle_for(profiles).files, folder), *arguments)
 
 
 @contextlib.contextmanager
 def container(folder: Path, profiles: Collection[Profile] = ()) -> Iterator[int]:
-    """Runs the bootstrap, and gives its port. Another one in the same folder is a restart of the container."""
+    """Run the bootstrap server, and yield its port. Using the same folder again simulates a container restart."""
     *_, config_map, daemon_set = agents.workload_for(profiles)._objects(Source())
     spec = daemon_set["spec"]["template"]["spec"]["containers"][0]
     unpacked({name: text.encode() for name, text in config_map["data"].items()}, folder / "mount/observer_agent")
@@ -52,7 +55,7 @@ def container(folder: Path, profiles: Collection[Profile] = ()) -> Iterator[int]
     variables |= {"OBSERVER_HOST": "127.0.0.1", "OBSERVER_PORT": str(port), "OBSERVER_TOKEN": TOKEN}
     with subprocess.Popen([PYTHON, "-S", *spec["command"][1:]], env=variables, cwd=folder) as process:
         try:
-            while not _listens(port):
+            while not _is_listening(port):
                 assert process.poll() is None, "the bootstrap has ended"
                 time.sleep(0.02)
             yield port
@@ -60,6 +63,6 @@ def container(folder: Path, profiles: Collection[Profile] = ()) -> Iterator[int]
             process.terminate()
 
 
-def _listens(port: int) -> bool:
-    with socket.socket() as line:
-        return line.connect_ex(("127.0.0.1", port)) == 0
+def _is_listening(port: int) -> bool:
+    with socket.socket() as sock:
+        return sock.connect_ex(("127.0.0.1", port)) == 0

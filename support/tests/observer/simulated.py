@@ -15,7 +15,9 @@ OK, BUSY, REFUSED = Result("ok", status=200), Result("fail", "busy", 503), Resul
 TIMEOUT_S = 5.0
 
 
-class _Jumping(selectors.SelectSelector):
+class _TimeSkippingSelector(selectors.SelectSelector):
+    """Advances the simulated clock instead of waiting."""
+
     now = 0.0
 
     def select(self, timeout=None):
@@ -23,18 +25,18 @@ class _Jumping(selectors.SelectSelector):
         return []
 
 
-class _Lines:
-    """What one agent writes into the journal that it shares, joined as `joint_run` does it."""
+class _SharedJournalWriter:
+    """Writes one agent's events into a shared journal, merging them as `joint_run` does."""
 
     def __init__(self, journal, probes):
         self._journal, self._probes = journal, probes
 
-    def write(self, event, **told):
-        if "rates" in told:
-            told["rates"] = self._journal.rates | told["rates"]
+    def write(self, event, **fields):
+        if "rates" in fields:
+            fields["rates"] = self._journal.rates | fields["rates"]
         if event == "paced":
-            told["of"] = self._probes
-        self._journal.feed(json.dumps({"event": event, **told}).encode())
+            fields["of"] = self._probes
+        self._journal.feed(json.dumps({"event": event, **fields}).encode())
 
     def close(self):
         pass
@@ -67,23 +69,23 @@ class _Probe:
 
 
 def simulate(
-    target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((PAGE,),), spares=None, fault=FAULT, **more
+    target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((PAGE,),), spares=None, fault=FAULT, **plan_options
 ):
-    """The journal of a run with a fault at FAULT.
+    """Simulate a probe run with a fault at the time `fault`, and return its journal.
 
-    `target`: from the time of a request to its latency and result. `agents`: the probes of each. `keep_rate`: when.
-    `spares`: in place of `yields`. `more`: further keys of the plan.
+    `target` maps a request's time to (latency, result). `most` limits the rate including extra attempts. `agents` lists
+    each agent's probes. `keep_rate` is the time at which backoff is turned off. `spares` replaces the plan's `yields`.
     """
     random.seed(1)
-    selector, journal = _Jumping(), Journal()
+    selector, journal = _TimeSkippingSelector(), Journal()
     loop = asyncio.SelectorEventLoop(selector)
     loop.time = lambda: selector.now
 
     async def execute(probes, delay):
         await asyncio.sleep(delay)
-        how = {"spares": spares} if spares else {"yields": True}
-        plan = {"probes": [{"name": name} for name in probes], "deadline_s": seconds - delay, **how, **more}
-        run = runs.Run("simulated", plan, _Lines(journal, probes))
+        backoff = {"spares": spares} if spares else {"yields": True}
+        plan = {"probes": [{"name": name} for name in probes], "deadline_s": seconds - delay, **backoff, **plan_options}
+        run = runs.Run("simulated", plan, _SharedJournalWriter(journal, probes))
         run.brake(armed=True)
         run.allow(most, dense=False)
         loop.call_at(fault, run.mark, "fault")
@@ -103,41 +105,44 @@ def simulate(
 
 
 class Queue:
-    """One worker, which also serves the requests whose clients have given up. `capacity`: a second, by the time."""
+    """A server with one worker, which also serves abandoned requests. `capacity` maps a time to requests
+    per second.
+    """
 
     def __init__(self, capacity):
-        self._capacity, self._free = capacity, 0.0
+        self._capacity, self._idle_at = capacity, 0.0
         self.longest = 0.0
 
     def __call__(self, now):
-        self._free = max(now, self._free) + 1 / self._capacity(now)
-        self.longest = max(self.longest, self._free - now)
-        return self._free - now, OK
+        self._idle_at = max(now, self._idle_at) + 1 / self._capacity(now)
+        self.longest = max(self.longest, self._idle_at - now)
+        return self._idle_at - now, OK
 
 
 class Probed(Queue):
-    """Out of service for as long as a readiness probe, made every two seconds, would wait for more than one."""
+    """A queueing server that is unready while its readiness probe, sent every 2 s, would wait more than 1 s."""
 
-    _probed, _ready = -2.0, True
+    _probed_at, _ready = -2.0, True
 
     def __call__(self, now):
-        if now >= self._probed + 2:
-            self._probed, self._ready = now, self._free - now <= 1
+        if now >= self._probed_at + 2:
+            self._probed_at, self._ready = now, self._idle_at - now <= 1
         return super().__call__(now) if self._ready else (0.002, BUSY)
 
 
 class Shedding:
-    """Refuses at once what exceeds its capacity."""
+    """A server that immediately rejects the requests beyond its capacity."""
 
     def __init__(self, capacity, refusal=BUSY):
-        self._capacity, self._refusal, self._tokens, self._filled = capacity, refusal, 0.0, -1.0
+        self._capacity, self._refusal, self._tokens, self._refilled_at = capacity, refusal, 0.0, -1.0
 
     def __call__(self, now):
-        self._tokens, self._filled = min(3, self._tokens + (now - self._filled) * self._capacity(now)), now
+        self._tokens, self._refilled_at = min(3, self._tokens + (now - self._refilled_at) * self._capacity(now)), now
         allowed = self._tokens >= 1
         self._tokens -= allowed
         return 0.005, OK if allowed else self._refusal
 
 
 def from_the_fault(capacity, until=float("inf")):
+    """Return a capacity function: `capacity` requests per second from the fault to `until`, and 1000 otherwise."""
     return lambda now: capacity if FAULT <= now < until else 1000

@@ -1,4 +1,4 @@
-"""The agent's probes against small servers of the tests: outcomes, open loop, hanging and broken lines."""
+"""The agent's probes against small local servers: outcomes, and hanging or broken connections."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def attempted(make: Callable[[int], Probe], talk: Talk) -> Result:
     return played(lambda port: make(port).attempt(3), talk)
 
 
-def test_what_names_its_writes_itself_needs_no_id_in_the_answer() -> None:
+def test_a_write_with_a_client_chosen_id_needs_no_id_in_the_response() -> None:
     seen: list[bytes] = []
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -59,7 +59,7 @@ def test_what_names_its_writes_itself_needs_no_id_in_the_answer() -> None:
 
 
 @pytest.mark.parametrize(("words", "outcome"), [("A ring", "ok"), ("Sold out", "fail")])
-def test_a_page_must_have_its_words(words: str, outcome: str) -> None:
+def test_a_page_must_contain_the_expected_text(words: str, outcome: str) -> None:
     def make(port: int) -> Probe:
         return probe_from(HttpProbe("looks", 20, [f"http://127.0.0.1:{port}/"], expect_words=words).spec())
 
@@ -67,7 +67,7 @@ def test_a_page_must_have_its_words(words: str, outcome: str) -> None:
 
 
 @pytest.mark.parametrize(("waits", "outcome"), [(True, "ok"), (False, "fail")])
-def test_a_request_on_a_slow_line_is_lost_to_who_does_not_wait_for_its_end(outcome: str, *, waits: bool) -> None:
+def test_a_slowly_sent_request_fails_if_the_server_does_not_wait_for_it(outcome: str, *, waits: bool) -> None:
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if (await reader.read(4096)).endswith(b"\r\n\r\n") or (waits and await reader.read(1)):
             writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
@@ -79,7 +79,7 @@ def test_a_request_on_a_slow_line_is_lost_to_who_does_not_wait_for_its_end(outco
     assert attempted(make, talk).outcome == outcome
 
 
-def test_equal_refusals_of_different_requests_read_alike() -> None:
+def test_equal_errors_of_different_requests_have_the_same_text() -> None:
     refusal = http(503, {"error": "busy", "request_id": "r7-sale-000003"})
     assert attempted(sale, refusal).error == '{"error": "busy", "request_id": "..."}'
 
@@ -103,21 +103,21 @@ CONFIRMED = {"X-Confirmed-By": "db-1/00000004", "X-Served-By": "django-1"}
         (cut, "info"),
     ],
 )
-def test_what_a_sale_comes_to(talk: Talk, outcome: str) -> None:
+def test_the_outcome_of_an_http_write(talk: Talk, outcome: str) -> None:
     assert attempted(sale, talk).outcome == outcome
 
 
-def test_a_confirmed_sale_tells_who_confirmed_what() -> None:
+def test_a_confirmed_write_reports_its_server_and_values() -> None:
     result = attempted(sale, http(201, DONE, CONFIRMED))
     assert (result.answered_by, result.timeline, result.instance) == ("db-1", "00000004", "django-1")
     assert result.facts == {**DONE, "item": "ring", "quantity": "1"}
 
 
-def test_a_sale_that_could_not_be_sent_was_surely_not_made() -> None:
+def test_an_unsent_http_write_has_certainly_failed() -> None:
     assert asyncio.run(sale(NOBODY).attempt(0)).outcome == "fail"
 
 
-def test_a_sale_carries_its_ledger_id_in_the_note() -> None:
+def test_an_http_write_carries_its_ledger_id() -> None:
     seen: list[bytes] = []
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -145,7 +145,7 @@ def test_a_sale_carries_its_ledger_id_in_the_note() -> None:
         (silent, "fail"),
     ],
 )
-def test_what_a_read_comes_to(talk: Talk, outcome: str) -> None:
+def test_the_outcome_of_a_read(talk: Talk, outcome: str) -> None:
     def make(port: int) -> Probe:
         return probe_from({**read_probe("read", 20, f"http://127.0.0.1:{port}", "ring", {}).spec(), "within": 0.3})
 
@@ -164,7 +164,7 @@ def test_what_a_read_comes_to(talk: Talk, outcome: str) -> None:
         (cut, "info"),
     ],
 )
-def test_what_asking_for_work_comes_to(talk: Talk, outcome: str) -> None:
+def test_the_outcome_of_submitting_a_job(talk: Talk, outcome: str) -> None:
     def make(port: int) -> Probe:
         url, told = f"http://127.0.0.1:{port}/jobs/", {"id": "id"}
         spec = WriteProbe(
@@ -209,7 +209,7 @@ def redis(answers: Mapping[str, str]) -> Talk:
         ({"SENTINEL": "*-1\r\n"}, "fail"),
     ],
 )
-def test_what_a_cache_write_comes_to(answers: Mapping[str, str], outcome: str) -> None:
+def test_the_outcome_of_a_cache_write(answers: Mapping[str, str], outcome: str) -> None:
     def make(port: int) -> Probe:
         watchers = [f"127.0.0.1:{NOBODY}", f"127.0.0.1:{port}"]  # one watcher is lost with its machine
         return probe_from(
@@ -271,7 +271,7 @@ def opening(monkeypatch: pytest.MonkeyPatch, *connections: FakeConnection | Exce
         (Late("no answer within 2 s"), "info"),
     ],
 )
-def test_what_a_direct_write_comes_to(monkeypatch: pytest.MonkeyPatch, answer: Exception | str, outcome: str) -> None:
+def test_the_outcome_of_a_sql_write(monkeypatch: pytest.MonkeyPatch, answer: Exception | str, outcome: str) -> None:
     connection = FakeConnection(answer)
     opening(monkeypatch, connection)
     result = asyncio.run(direct().attempt(0))
@@ -280,7 +280,7 @@ def test_what_a_direct_write_comes_to(monkeypatch: pytest.MonkeyPatch, answer: E
 
 
 @pytest.mark.parametrize("error", [psycopg.OperationalError("refused"), TimeoutError(), OSError("no route")])
-def test_a_direct_write_without_connection_was_surely_not_made(
+def test_a_sql_write_without_a_connection_has_certainly_failed(
     monkeypatch: pytest.MonkeyPatch, error: Exception
 ) -> None:
     opening(monkeypatch, error)
@@ -304,7 +304,7 @@ def test_extra_writes_use_the_newest_connection_until_it_breaks_or_is_old(monkey
         return [*seen, (await probe.extra(5)).answered_by]
 
     assert asyncio.run(story()) == ["db-0", "db-0", "db-1", "db-1", "info", "db-2"]
-    assert [one.closed for one in made[:3]] == [True, True, False]
+    assert [connection.closed for connection in made[:3]] == [True, True, False]
 
 
 def test_a_database_that_is_slow_to_accept_gets_no_flood_of_connections() -> None:
@@ -313,13 +313,13 @@ def test_a_database_that_is_slow_to_accept_gets_no_flood_of_connections() -> Non
         for seq in range(20):
             tasks.append(asyncio.create_task(probe.extra(seq)))
             await asyncio.sleep(0.005)
-        return Counter(one.outcome for one in await asyncio.gather(*tasks))
+        return Counter(result.outcome for result in await asyncio.gather(*tasks))
 
     outcomes = played(story, silent)
     assert 1 <= outcomes["fail"] <= 4 < outcomes["unsent"]
 
 
-def test_a_database_that_accepts_and_says_nothing_is_given_up_in_time() -> None:
+def test_a_database_that_accepts_but_never_responds_times_out() -> None:
     async def story(port: int) -> float:
         begin = asyncio.get_running_loop().time()
         with pytest.raises(TimeoutError):
@@ -338,6 +338,6 @@ def test_a_database_that_accepts_and_says_nothing_is_given_up_in_time() -> None:
         WriteProbe("a", 1, [], {}, {}, {}).spec(),
     ],
 )
-def test_plans_that_cannot_be_kept_are_refused(spec: dict[str, Any]) -> None:
-    with pytest.raises(ValueError, match=r"other|allowed|needs"):
+def test_invalid_probe_specs_are_rejected(spec: dict[str, Any]) -> None:
+    with pytest.raises(ValueError, match=r"other|out of range|needs"):
         probe_from(spec)

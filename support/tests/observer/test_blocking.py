@@ -60,7 +60,7 @@ class Writer(BlockingProbe[socket.socket]):
         return connection
 
     async def all_closed(self):
-        await until(lambda: not self._threads.busy and all(one.fileno() < 0 for one in self.lines))
+        await until(lambda: not self._threads.busy and all(sock.fileno() < 0 for sock in self.lines))
 
 
 async def until(condition):
@@ -92,13 +92,13 @@ def test_one_failure_closes_all_kept_connections(server):
     asyncio.run(run())
 
 
-def test_a_write_without_an_answer_is_unknown_and_its_thread_ends(server):
+def test_a_write_without_a_response_is_indeterminate_and_its_thread_ends(server):
     async def run():
         writer = Writer(server.server_address)
         await writer.attempt(0)
         server.answer, writer.within = b"", SHORT_S
         result = await writer.attempt(1)
-        assert (result.outcome, result.error) == ("info", "time is over")
+        assert (result.outcome, result.error) == ("info", "timed out")
         await writer.all_closed()
 
     asyncio.run(run())
@@ -115,7 +115,7 @@ def test_the_end_of_the_run_frees_a_thread_that_hangs(server):
     asyncio.run(run())
 
 
-def test_what_has_failed_to_connect_is_never_sent_and_threads_are_bounded(server):
+def test_a_write_is_never_sent_after_a_connect_timeout_and_threads_are_bounded(server):
     async def run():
         writer = Writer(server.server_address, SHORT_S, at_once=2)
         writer.gate.clear()
@@ -142,8 +142,8 @@ def test_extra_attempts_do_not_pile_up_on_a_slow_server(server):
         hanging = [asyncio.create_task(writer.attempt(seq)) for seq in range(4)]
         await until(lambda: len(server.got) == 4)
         assert (await writer.extra(4)).outcome == "unsent"
-        for one in hanging:
-            one.cancel()
+        for task in hanging:
+            task.cancel()
         await writer.all_closed()
 
     asyncio.run(run())
@@ -155,10 +155,10 @@ def test_a_defect_of_the_probe_is_not_held_against_the_store(server):
         asyncio.run(Writer(server.server_address).attempt(0))
 
 
-def test_queries_that_hang_end_as_our_own_trouble(monkeypatch):
+def test_too_many_hanging_queries_raise_an_observer_error(monkeypatch):
     async def run():
         gate = threading.Event()
-        assert await queries._in_thread(lambda *_: gate.wait(), {}, SHORT_S) == {"error": "time is over"}
+        assert await queries._in_thread(lambda *_: gate.wait(), {}, SHORT_S) == {"error": "timed out"}
         with pytest.raises(RuntimeError, match="1 earlier queries still hang"):
             await queries._in_thread(lambda *_: {}, {}, HUNG_S)
         gate.set()

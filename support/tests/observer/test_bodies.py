@@ -1,4 +1,4 @@
-"""Large requests and responses share a bounded room."""
+"""Large requests and responses share a memory budget."""
 
 from __future__ import annotations
 
@@ -13,7 +13,12 @@ from support.tests.fakes.observers_fakes import played
 
 @pytest.fixture(autouse=True)
 def _little_room(monkeypatch: pytest.MonkeyPatch) -> None:
-    for name, value in {"_SMALL": 2, "_SHARED": 10, "_MOST_WAITING": 1, "_SENT": 100_000}.items():
+    for name, value in {
+        "_SMALL_BODY_BYTES": 2,
+        "_SHARED_BUDGET_BYTES": 10,
+        "_MOST_WAITING": 1,
+        "_MAX_UPLOAD_BYTES": 100_000,
+    }.items():
         monkeypatch.setattr(bodies, name, value)
 
 
@@ -25,7 +30,7 @@ def test_large_bodies_take_turns_and_small_ones_do_not_wait() -> None:
                 waiting = asyncio.create_task(second.add(bytes(20)))
                 await asyncio.sleep(0)
                 await small.add(b"ok")
-                with pytest.raises(NoRoom, match="too many large answers"):
+                with pytest.raises(NoRoom, match="too many large responses"):
                     await third.add(bytes(20))
                 assert (second.content.tell(), first.waited, small.waited) == (0, False, False)
             await waiting
@@ -34,14 +39,14 @@ def test_large_bodies_take_turns_and_small_ones_do_not_wait() -> None:
     asyncio.run(story())
 
 
-def test_only_so_many_uploads_wait_for_their_answer() -> None:
+def test_uploads_in_flight_are_limited() -> None:
     with Body(60_000), Body(100), pytest.raises(NoRoom, match="upload a smaller file"), Body(60_000):
         pass
     with Body(60_000), Body(40_000):
         assert sum(bodies._requests.values()) == 100_000
 
 
-def test_the_suite_gets_the_status_of_texts_that_are_too_long_to_hand_on(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_status_is_returned_even_if_the_body_is_too_long(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(queries, "_LONGEST_TOLD", 10)
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -53,5 +58,5 @@ def test_the_suite_gets_the_status_of_texts_that_are_too_long_to_hand_on(monkeyp
         return {"kind": "several", "at_once": 1, "questions": asked}
 
     answers = played(lambda port: queries.ask(several(port)), talk)["answers"]
-    seen = [(one["status"], one["text"], one["failure"]) for one in answers]
+    seen = [(answer["status"], answer["text"], answer["failure"]) for answer in answers]
     assert seen == [(200, "", "unreadable"), (200, "plain", ""), (200, "", "unreadable")]

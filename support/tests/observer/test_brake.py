@@ -1,4 +1,4 @@
-"""When the observer ends traffic by itself; on a clock that is given."""
+"""The emergency brake, with which the observer stops its own traffic, on a fake clock."""
 
 import pytest
 
@@ -32,13 +32,13 @@ def braked(answer, rate=50.0, waits=0.0):
     [(lambda _: REFUSED, 2.0), (lambda _: (5.0, "timeout"), 3.0), (lambda since: (0.01 + 2 * since, ""), 4.0)],
     ids=["errors", "silence", "a queue that grows"],
 )
-def test_it_brakes_within_seconds(rate, trouble, within):
+def test_the_brake_triggers_within_seconds(rate, trouble, within):
     at, seen = braked(lambda start, _: QUICK if start < 10 else trouble(start - 10), rate)
     assert 10 < at <= 10 + within
     assert (seen["well_at_first"], 2 * seen["failed"] > seen["of"]) == (True, True)
 
 
-def test_it_tells_a_target_that_never_served():
+def test_the_brake_reports_a_target_that_never_succeeded():
     at, seen = braked(lambda *_: REFUSED)
     assert (at, seen["well_at_first"], seen["ever_served"], seen["error"]) == (2.0, False, False, "status 503")
 
@@ -62,7 +62,7 @@ def test_it_tells_a_target_that_never_served():
         "costly pages, cold",
     ],
 )
-def test_it_lets_a_target_be_that_mostly_serves(answer):
+def test_the_brake_ignores_a_target_that_mostly_succeeds(answer):
     assert braked(answer) == (None, None)
 
 
@@ -75,7 +75,7 @@ def test_a_journey_may_wait_as_long_as_its_actions_say():
 
 
 @pytest.mark.parametrize(("outcome", "failing"), [("ok", False), ("fail", True), ("open", True)])
-def test_a_rush_is_not_made_larger_once_most_requests_fail_or_hang(outcome, failing):
+def test_a_load_spike_stops_growing_once_most_requests_fail_or_hang(outcome, failing):
     made = [Attempt("looks", at, at, at, at, outcome if at > 55 else "ok") for at in range(61)]
     traffic = fake(run=fake(attempts=lambda _: made, to_suite_time=float), leading="looks")
     assert is_failing(traffic, 60.0) is failing

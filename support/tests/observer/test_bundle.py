@@ -127,10 +127,10 @@ def test_a_plugin_brings_its_client_and_keeps_it_over_a_restart(toy, tmp_path, m
             assert (answer["error"], answer["text"], answer["version"]) == ("", "hello", version("requests"))
             assert answer["cas"] > 100_000
             assert not list((tmp_path / "volume").rglob("*.so"))
-            assert observer.ask_store("toy", "hang", {}, within=0.01)["error"] == "time is over"
+            assert observer.ask_store("toy", "hang", {}, within=0.01)["error"] == "timed out"
             with pytest.raises(ObserverError, match="ZeroDivisionError"):
                 observer.ask_store("toy", "defect", {})
-            with pytest.raises(ObserverError, match="only get, hang, defect"):
+            with pytest.raises(ObserverError, match="available queries: get, hang, defect"):
                 observer.ask_store("toy", "put", {})
         with observing(tmp_path, monkeypatch) as (observer, ways):
             ways.proxy = False  # this one passes on only JSON, and a journal is none
@@ -143,18 +143,18 @@ def test_a_plugin_brings_its_client_and_keeps_it_over_a_restart(toy, tmp_path, m
 
 
 @pytest.mark.process
-def test_a_client_that_needs_its_native_part_is_told_with_the_remedy(toy, tmp_path, monkeypatch):
+def test_a_client_that_needs_native_code_is_reported_with_a_remedy(toy, tmp_path, monkeypatch):
     toy("pydantic-core", queries="import pydantic_core")
     with observing(tmp_path, monkeypatch) as (observer, ways):
         ways.proxy = False  # the bundle goes by port-forward, too
         for _ in ("cold", "warm"):
-            with pytest.raises(NotInstalled, match=r"pydantic_core\._pydantic_core.* Name a pure-Python client"):
+            with pytest.raises(NotInstalled, match=r"pydantic_core\._pydantic_core.* List a pure-Python client"):
                 observer.ensure(Source(), 1)
         assert "127.0.0.1" in observer.ask_dns("127.0.0.1", within=60)
 
 
 @pytest.mark.process
-def test_a_bootstrap_takes_no_other_code_and_lets_the_janitor_pass(tmp_path, monkeypatch):
+def test_the_bootstrap_rejects_other_code_and_accepts_the_janitors_stop(tmp_path, monkeypatch):
     other = distributions.zipped({"holdfast/__init__.py": b""})
     piece = {"archive": "a", "number": 0, "of": 1, "data": base64.b64encode(other).decode()}
     with observing(tmp_path, monkeypatch, ()) as (observer, ways):
@@ -173,7 +173,7 @@ def test_a_bootstrap_takes_no_other_code_and_lets_the_janitor_pass(tmp_path, mon
     assert not list((tmp_path / "volume").iterdir())
 
 
-def test_only_other_packages_make_another_observer(toy, install):
+def test_only_different_packages_need_a_separate_observer(toy, install):
     def name(profiles):
         return agents.workload_for(profiles).name_for(Source())
 
@@ -213,13 +213,13 @@ def test_markers_are_read_for_the_pod(install):
         ("client", PodPython("3.12.1", "aarch64"), "needs the package arm"),
         ("client", PodPython("3.11.2", "x86_64"), "needs Python >=3.12, and the observer's image has 3.11.2"),
         ("client>=2", PodPython("3.12.1", "x86_64"), "has version 1.0"),
-        ("a client", PodPython("3.12.1", "x86_64"), "is no requirement"),
+        ("a client", PodPython("3.12.1", "x86_64"), "is not a valid package requirement"),
     ]:
         with pytest.raises(Refusal, match=sentence):
             names(requirement, python)
 
 
-def test_the_suites_pod_gets_plugins_from_here_and_native_parts_from_an_index(install):
+def test_the_runner_pod_gets_local_plugins_and_native_packages_from_an_index(install):
     needs = ["holdfast", "pure", "native", "private", "backport; python_version < '3.12'"]
     points = {"plugin-1.0.dist-info/entry_points.txt": "[holdfast.systems]\nmine = plugin:SYSTEM"}
     install("plugin", *(f"Requires-Dist: {line}" for line in needs), files=points)
@@ -232,7 +232,7 @@ def test_the_suites_pod_gets_plugins_from_here_and_native_parts_from_an_index(in
 
 
 @pytest.mark.parametrize("origin", ['"dir_info": {"editable": true}', '"dir_info": {}'], ids=["editable", "native"])
-def test_no_index_is_asked_for_a_namesake_of_a_teams_own_package(install, origin):
+def test_a_private_package_is_never_looked_up_in_an_index(install, origin):
     points = {"plugin-1.0.dist-info/entry_points.txt": "[holdfast.systems]\nmine = plugin:SYSTEM"}
     install("plugin", "Requires-Dist: own", files=points)
     install("own", files={"own.abi3.so": "", "own-1.0.dist-info/direct_url.json": f"{{{origin}}}"})

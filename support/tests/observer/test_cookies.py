@@ -48,5 +48,5 @@ def test_any_time_in_the_past_removes_a_cookie(attributes: str) -> None:
         "SameSite=None; Secure; Partitioned",
     ],
 )
-def test_an_odd_attribute_does_not_cost_the_cookie(attributes: str) -> None:
+def test_an_invalid_attribute_does_not_discard_the_cookie(attributes: str) -> None:
     assert after(attributes) == "session=new"

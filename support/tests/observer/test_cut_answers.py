@@ -1,4 +1,4 @@
-"""An API server's proxy that cuts an answer off: that is noticed, and the query is not run twice."""
+"""A response that the API server's proxy truncates is detected, and the query is not run twice."""
 
 import json
 import threading
@@ -62,13 +62,13 @@ def asked(monkeypatch):
     return questions
 
 
-def test_an_answer_that_was_cut_off_is_fetched_without_asking_again(tmp_path, asked):
+def test_a_truncated_response_is_fetched_without_repeating_the_query(tmp_path, asked):
     with real_agent(tmp_path) as port, cutting(port, ["POST"], tmp_path) as cluster:
         assert Agent(cluster, "one", "agent").call("POST", "ask", {"kind": "sql"}, 60) == ANSWER
     assert asked == [{"kind": "sql"}]
 
 
-def test_one_that_never_arrives_whole_is_the_observers_trouble(tmp_path, asked):
+def test_a_response_that_is_always_truncated_is_an_observer_error(tmp_path, asked):
     with real_agent(tmp_path) as port, cutting(port, ["POST", "GET"], tmp_path) as cluster:
         agent = Agent(cluster, "one", "agent")
         with pytest.raises(ObserverError, match="bytes are missing"):

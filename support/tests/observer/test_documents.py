@@ -1,4 +1,4 @@
-"""A list that is asked about each of its records answers as it does alone, and is gone through once."""
+"""An indexed document gives the same results as a plain one, and is scanned only once."""
 
 import json
 import uuid
@@ -35,7 +35,7 @@ def name(number):
 
 def listing(length):
     rows = [{"n": n, "text": str(n), "ref": name(n), "kind": "ring"} for n in (*range(length), 3)]
-    rows = [{**one, "title": f"Order {one['ref']}!", "tags": [one["ref"]]} for one in rows]
+    rows = [{**row, "title": f"Order {row['ref']}!", "tags": [row["ref"]]} for row in rows]
     return Reply(200, {"content-type": "application/json"}, json.dumps({"rows": [*rows, 7, "odd", None]}).encode())
 
 
@@ -52,14 +52,22 @@ def test_the_index_finds_what_the_library_finds(path):
 
 
 @pytest.mark.parametrize("form", ["json", "<ul>{}</ul>", "{}"])
-def test_and_the_same_names(form):
+def test_the_index_finds_the_same_record_ids_as_a_scan(form):
     key = str(uuid.UUID(int=7))
     text = "".join(f'<li><a href="/{name(n)}">{name(n)}</a>{key}' for n in (1, 3, 3))
     reply = listing(6) if form == "json" else Reply(200, {}, form.format(text).encode())
     alone, shared = Document(reply), Document(reply)
     shared.shared = True
-    for one in (name(1), name(3), name(9), key, "ring"):
-        seen = [(each.count(one), each.places(one), each.has(one), each.has(f">{one}<")) for each in (alone, shared)]
+    for record_id in (name(1), name(3), name(9), key, "ring"):
+        seen = [
+            (
+                document.count(record_id),
+                document.places(record_id),
+                document.has(record_id),
+                document.has(f">{record_id}<"),
+            )
+            for document in (alone, shared)
+        ]
         assert seen[0] == seen[1]
     assert shared.count(name(3)) == 2 * shared.count(name(1)) > 0
 
@@ -74,7 +82,7 @@ def test_and_the_same_names(form):
     ],
     ids=str,
 )
-def test_the_work_grows_as_the_records_do(monkeypatch, path, wanted):
+def test_the_work_is_linear_in_the_number_of_records(monkeypatch, path, wanted):
     work = []
 
     def counted(real):

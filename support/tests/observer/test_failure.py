@@ -35,7 +35,7 @@ def test_a_failure_to_connect_is_classified(error: Exception, failure: NetworkFa
     assert failure_of(error, connected=False) is failure
 
 
-def test_a_server_that_cuts_the_line_is_told_from_one_that_is_gone() -> None:
+def test_a_closed_connection_is_distinguished_from_a_refused_one() -> None:
     async def failures() -> list[str]:
         async with await asyncio.start_server(lambda _, writer: writer.close(), "127.0.0.1", 0) as server:
             question = {"kind": "http", "url": f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/"}

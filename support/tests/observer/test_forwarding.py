@@ -58,7 +58,9 @@ class Echo(BaseHTTPRequestHandler):
 
 
 @pytest.mark.parametrize(("proxy", "way"), [(True, "proxy"), (False, "forward")])
-def test_the_observer_is_asked_on_the_way_that_works(ways: Ways, observer: Observer, proxy: bool, way: str) -> None:
+def test_the_observer_is_reached_by_proxy_or_port_forward(
+    ways: Ways, observer: Observer, proxy: bool, way: str
+) -> None:
     ways.proxy = proxy
     observer.ensure(Source(), 1)
     with served(Echo, None) as port:
@@ -67,21 +69,21 @@ def test_the_observer_is_asked_on_the_way_that_works(ways: Ways, observer: Obser
     assert ways.taken == [way, way]
 
 
-def test_with_neither_way_the_observer_is_out_of_reach(ways: Ways, observer: Observer) -> None:
+def test_the_observer_is_unreachable_if_proxy_and_port_forward_fail(ways: Ways, observer: Observer) -> None:
     ways.proxy = ways.forwarding = False
     observer.ensure(Source(), 1)
     with pytest.raises(ObserverError, match=r"the observer on one .*i/o timeout"):
         observer.ask_dns("localhost")
 
 
-def test_what_is_larger_than_a_frame_arrives_whole_in_both_directions(ways: Ways) -> None:
+def test_a_payload_larger_than_a_frame_arrives_intact_in_both_directions(ways: Ways) -> None:
     body = {"text": "0123456789" * 30_000}
     with served(Echo, None) as ways.port:
         status, answer = ways.cluster.forward("holdfast", "one", 8088, "POST", "ask", body)
     assert (status, json.loads(answer)) == (201, body)
 
 
-def test_a_refusal_of_the_agent_is_its_answer(ways: Ways) -> None:
+def test_an_error_response_of_the_agent_is_passed_on(ways: Ways) -> None:
     status, answer = ways.cluster.forward(
         "holdfast", "one", 8088, "GET", "runs/none/lines?from=0", headers={TOKEN_HEADER: "key"}
     )
@@ -109,27 +111,30 @@ def test_an_agent_does_not_start_without_a_token() -> None:
     ran = subprocess.run(
         command, env={"OBSERVER_HOST": "127.0.0.1"}, capture_output=True, text=True, check=False, timeout=120
     )
-    assert (ran.returncode, ran.stderr) == (1, "OBSERVER_TOKEN is empty: the agent would answer anybody.\n")
+    assert (ran.returncode, ran.stderr) == (
+        1,
+        "OBSERVER_TOKEN is empty. Set it: without a token, the agent would accept anyone's requests.\n",
+    )
 
 
-def test_half_an_answer_is_none(ways: Ways) -> None:
+def test_a_truncated_response_is_an_error(ways: Ways) -> None:
     with served(Echo, None) as ways.port, pytest.raises(ApiError, match="closed without an answer"):
         ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
 
 
-def test_the_kubelets_words_are_passed_on(ways: Ways) -> None:
+def test_the_kubelets_error_message_is_passed_on(ways: Ways) -> None:
     ways.port = NOBODY
     with pytest.raises(ApiError, match=r"error forwarding port: .*refused"):
         ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
 
 
-def test_a_missing_right_is_told_as_one(ways: Ways) -> None:
+def test_a_missing_rbac_permission_is_reported(ways: Ways) -> None:
     ways.forwarding = False
     with pytest.raises(Forbidden, match="pods/portforward"):
         ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
 
 
-def test_a_silent_pod_is_given_up_in_time(ways: Ways) -> None:
+def test_an_unresponsive_pod_times_out(ways: Ways) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         ways.port, begin = silent.getsockname()[1], time.monotonic()
         with pytest.raises(Unreachable):

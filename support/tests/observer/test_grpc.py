@@ -1,4 +1,4 @@
-"""The observer speaks gRPC as a genuine server understands it, and says in the words of HTTP what came back."""
+"""The observer's gRPC client works with a real server, and maps its statuses to HTTP."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_a_call_is_answered_with_its_message_and_all_metadata(server: str) -> No
     assert (reply.headers["x-request-id"], reply.headers["x-left"]) == ("r-1", "5")
 
 
-def test_a_long_answer_comes_whole(server: str) -> None:
+def test_a_long_response_arrives_intact(server: str) -> None:
     message = b"\xc8" + b"x" * 999  # 200 times 1000 bytes: more than a server sends without being told to go on
     assert ask(f"{server}/echo/Echo", message).body == message * 200
 
@@ -72,13 +72,13 @@ def test_an_error_has_the_status_that_stands_for_its_code(
     assert (reply.status, json.loads(reply.body)["error"]["code"]) == (status, code)
 
 
-def test_nobody_there_is_no_answer() -> None:
+def test_a_closed_port_gives_status_0() -> None:
     reply = ask("http://127.0.0.1:9/echo/Echo")
     assert (reply.status, reply.sent) == (0, False)
     assert "not connected" in reply.error
 
 
-def test_silence_and_other_protocols_are_no_answer() -> None:
+def test_a_timeout_or_another_protocol_gives_status_0() -> None:
     async def story(answer: bytes) -> Reply:
         async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             await reader.read(1)
@@ -88,7 +88,7 @@ def test_silence_and_other_protocols_are_no_answer() -> None:
         port = listening.sockets[0].getsockname()[1]
         return await call(f"http://127.0.0.1:{port}/x/Y", {}, b"", 0.3)
 
-    assert asyncio.run(story(b"")).error == "no answer: time is over"
+    assert asyncio.run(story(b"")).error == "no answer: timed out"
     wrong = asyncio.run(story(b"HTTP/1.1 400 Bad Request\r\n\r\n"))
     assert (wrong.status, wrong.sent) == (0, True)
     assert wrong.error.startswith("no answer: ")

@@ -1,4 +1,4 @@
-"""The agent as real web servers meet it: over IPv6, behind a firewall that wants a name, and without a length."""
+"""The agent's HTTP and Redis clients: IPv6, default headers, compression, and malformed responses."""
 
 from __future__ import annotations
 
@@ -64,20 +64,20 @@ def test_only_a_bare_ipv6_address_gets_brackets(host: str, written: str) -> None
 
 @pytest.mark.parametrize("host", LOOPBACKS)
 @pytest.mark.parametrize(("status", "outcome"), [(200, "ok"), (503, "fail")])
-def test_a_page_is_judged_at_an_address_of_either_family(host: str, status: int, outcome: str) -> None:
+def test_a_page_is_checked_over_ipv4_and_ipv6(host: str, status: int, outcome: str) -> None:
     seen = looked(http(status), host)
     assert (seen.outcome, seen.status) == (outcome, status)
 
 
 @pytest.mark.parametrize("host", LOOPBACKS)
-def test_a_cache_is_asked_at_an_address_of_either_family(host: str) -> None:
+def test_a_cache_is_queried_over_ipv4_and_ipv6(host: str) -> None:
     question = {"kind": "redis", "host": host, "commands": [["PING"]]}
     told = played(lambda port: ask(question | {"port": port}), redis({"PING": "+PONG\r\n"}), host)
     assert (told["error"], told["answers"]) == ("", ["PONG"])
 
 
 @pytest.mark.parametrize(("headers", "name"), [({}, "holdfast"), ({"User-Agent": "Mozilla/5.0"}, "Mozilla/5.0")])
-def test_every_request_names_its_sender_once(headers: dict[str, str], name: str) -> None:
+def test_every_request_has_one_user_agent(headers: dict[str, str], name: str) -> None:
     heads: list[str] = []
     looked(listening(heads), headers=headers)
     assert [line for line in heads if line.lower().startswith("user-agent")] == [f"user-agent: {name}"]
@@ -88,10 +88,10 @@ def test_an_answer_that_ends_with_its_connection_is_read_to_its_end(last: bytes,
     assert looked(in_pieces(b"<html>", b"Wel", last), words="Welcome").outcome == outcome
 
 
-def test_an_answer_without_end_does_not_fill_the_agents_memory(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_endless_body_does_not_fill_the_agents_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(bodies, "LONGEST_BODY", 10)
     seen = looked(in_pieces(*[b"12345"] * 5))
-    assert seen.error.startswith("holdfast cannot read the answer: it has more than")
+    assert seen.error.startswith("holdfast cannot read the response: it has more than")
 
 
 def replied(raw: bytes, headers: dict[str, str] | None = None) -> web.Reply:
@@ -128,7 +128,7 @@ LONG = random.Random(1).randbytes(200_000)
     ],
     ids=["members", "padding", "two kinds", "twice", "said twice", "no coding", "unknown", "empty"],
 )
-def test_every_layer_that_is_known_is_decoded(encoding: str, sent: bytes, body: bytes, left: str) -> None:
+def test_every_supported_content_encoding_is_decoded(encoding: str, sent: bytes, body: bytes, left: str) -> None:
     reply = replied(encoded(encoding, sent))
     assert (reply.body == body, reply.coding) == (True, left)
 
@@ -141,7 +141,12 @@ def test_every_layer_that_is_known_is_decoded(encoding: str, sent: bytes, body: 
 def test_an_answer_beyond_the_limit_is_not_the_servers_fault(monkeypatch: pytest.MonkeyPatch, raw: bytes) -> None:
     monkeypatch.setattr(bodies, "LONGEST_BODY", 100)
     reply = replied(raw)
-    assert (reply.status, reply.sent, reply.failure, "ask for less" in reply.error) == (0, True, "unreadable", True)
+    assert (reply.status, reply.sent, reply.failure, "request less data" in reply.error) == (
+        0,
+        True,
+        "unreadable",
+        True,
+    )
 
 
 @pytest.mark.parametrize(
@@ -150,8 +155,11 @@ def test_an_answer_beyond_the_limit_is_not_the_servers_fault(monkeypatch: pytest
         (b"", "the line was cut"),
         (b"HTTP/1.1 200 OK\r\nContent-", "the line was cut"),
         (b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", "the line was cut in the middle of the answer"),
-        (b"HTTP/1.1 200 OK\r\nSet-Cookie sid=secret\r\n\r\n", "no HTTP answer: illegal header line"),
-        (encoded("gzip", gzip.compress(b"Welcome")[:-9]), "a body that is not the gzip that its header announces"),
+        (b"HTTP/1.1 200 OK\r\nSet-Cookie sid=secret\r\n\r\n", "invalid HTTP response: illegal header line"),
+        (
+            encoded("gzip", gzip.compress(b"Welcome")[:-9]),
+            "the body is not the gzip that its Content-Encoding header declares",
+        ),
     ],
     ids=["nothing", "half a head", "half a body", "bad header", "half a gzip"],
 )
@@ -178,9 +186,9 @@ def test_an_answer_that_a_browser_accepts_is_accepted(rest: bytes) -> None:
 
 
 @pytest.mark.parametrize("lines", [1, 100])
-def test_a_head_without_end_does_not_fill_the_agents_memory(lines: int) -> None:
+def test_endless_headers_do_not_fill_the_agents_memory(lines: int) -> None:
     line = b"X: %b\r\n" % (b"x" * (web.LONGEST_HEAD // lines))
-    assert replied(b"HTTP/1.1 200 OK\r\n" + line * lines).error == "no answer: a head without end"
+    assert replied(b"HTTP/1.1 200 OK\r\n" + line * lines).error == "no answer: the response headers are too long"
 
 
 def test_a_header_that_http_forbids_is_neither_sent_nor_shown() -> None:
@@ -225,7 +233,7 @@ def test_a_cache_that_refuses_the_connection_is_named_by_its_errno() -> None:
     assert (answer["error"].startswith("[Errno 111] "), answer["refused"]) == (True, False)
 
 
-def test_a_write_on_a_kept_connection_that_was_reset_is_open(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_write_on_a_reused_connection_that_was_reset_is_indeterminate(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(asyncio.StreamWriter, "writelines", None)  # after a reset, Python 3.12's raises TypeError
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -105,8 +105,8 @@ def test_an_agent_follows_a_pod_that_has_moved_and_no_other_restarts(api: Nodes)
     assert agents.WORKLOAD._objects(Source())[-1]["spec"]["updateStrategy"] == {"type": "OnDelete"}
 
 
-@pytest.mark.parametrize(("node", "why"), [("full", "cannot be scheduled"), ("windows", "no Linux node")])
-def test_a_node_that_can_get_no_agent_is_named_at_once(api: Nodes, node: str, why: str) -> None:
+@pytest.mark.parametrize(("node", "why"), [("full", "cannot be scheduled"), ("windows", "not a Linux node")])
+def test_a_node_that_cannot_run_an_agent_is_reported_at_once(api: Nodes, node: str, why: str) -> None:
     observer = install(api, team(api, "shop", "n010"))
     api.node("full")
     api.node("windows", {"kubernetes.io/os": "windows"})
@@ -133,7 +133,7 @@ def test_teams_with_the_same_version_and_image_share_one_observer(api: Nodes) ->
     assert len(api.all("daemonsets")) == 1
 
 
-def test_a_write_that_another_overtakes_loses_no_node(api: Nodes) -> None:
+def test_a_write_conflict_loses_no_node(api: Nodes) -> None:
     install(api, team(api, "shop", "n010"))
     blog, wiki = team(api, "blog", "n020"), team(api, "wiki", "n030")
 
@@ -147,7 +147,7 @@ def test_a_write_that_another_overtakes_loses_no_node(api: Nodes) -> None:
     assert {"n010", "n020", "n030"} < api.agents().keys()
 
 
-def test_teams_with_different_images_keep_their_own(api: Nodes) -> None:
+def test_teams_with_different_images_get_separate_observers(api: Nodes) -> None:
     install(api, team(api, "shop", "n010"))
     before = api.agents(GOOD)
     install(api, team(api, "blog", "n010"), OTHER).ask_dns("localhost")
@@ -170,7 +170,7 @@ def test_a_superseded_version_goes_when_no_team_and_no_run_uses_it(api: Nodes) -
 
 
 @pytest.mark.parametrize("lacking", [set(), EARLIER_LOOK], ids=["today's rights", "earlier rights"])
-def test_a_failed_installation_is_taken_away_and_leaves_the_working_one(api: Nodes, lacking: set) -> None:
+def test_a_failed_installation_is_removed_and_the_working_one_stays(api: Nodes, lacking: set) -> None:
     api.forbidden |= lacking
     install(api, shop := team(api, "shop", "n010"))
     before, objects = api.all("pods"), set(api.objects)
@@ -180,7 +180,7 @@ def test_a_failed_installation_is_taken_away_and_leaves_the_working_one(api: Nod
     assert lacking or set(api.objects) == objects
 
 
-def test_a_failed_installation_that_has_to_stay_is_a_refusal(api: Nodes) -> None:
+def test_a_failed_installation_that_cannot_be_removed_raises_a_refusal(api: Nodes) -> None:
     def fail(method: str, _: str) -> None:
         if method == "DELETE":
             raise ApiError(500, "InternalError", "etcd")
@@ -194,7 +194,7 @@ def test_a_failed_installation_that_has_to_stay_is_a_refusal(api: Nodes) -> None
 def test_a_failed_janitor_leaves_the_working_one_and_a_new_one_replaces_it(api: Nodes) -> None:
     team(api, "shop")
     first = janitor.ensure(api.cluster(), Source(image=GOOD), "shop", NEVER)
-    with pytest.raises(NotInstalled, match="janitor does not run, because no node can pull"):
+    with pytest.raises(NotInstalled, match="janitor is not running, because no node can pull"):
         janitor.ensure(api.cluster(), Source(image=ABSENT), "shop", NEVER)
     assert [*api.all("deployments"), *api.all("roles")] == [first, first]
     second = janitor.ensure(api.cluster(), Source(image=OTHER), "shop", NEVER)
@@ -219,7 +219,9 @@ def test_every_call_carries_a_token_that_no_workload_or_log_shows(api: Nodes, la
     token = base64.b64decode(kept).decode() if kind == "secrets" else kept
     assert len(token) >= 32
     assert [headers for _, headers in api.posts] == [{TOKEN_HEADER: token}] * 4  # the way, and three new agents
-    assert token not in json.dumps([api.all("daemonsets"), api.calls, cluster.mutations, [one[0] for one in api.posts]])
+    assert token not in json.dumps(
+        [api.all("daemonsets"), api.calls, cluster.mutations, [post[0] for post in api.posts]]
+    )
 
 
 def test_the_client_of_an_earlier_release_finds_its_own_agent_and_policies_admit_ours(api: Nodes) -> None:
@@ -232,7 +234,7 @@ def test_the_client_of_an_earlier_release_finds_its_own_agent_and_policies_admit
 
 
 @pytest.mark.parametrize("status", [FULL, NOT_FOUND], ids=["no room", "no image"])
-def test_a_pod_that_cannot_come_is_neither_waited_for_nor_left(
+def test_a_pod_that_cannot_start_is_removed_without_waiting(
     api: Nodes, monkeypatch: pytest.MonkeyPatch, status: dict
 ) -> None:
     attached: list[tuple[str, ...]] = []
@@ -305,14 +307,14 @@ REBOOTED = {"restartCount": 2, "lastState": {"terminated": {"exitCode": 255}}}
         (waiting("CrashLoopBackOff", **REBOOTED), "0 of 2 ready"),
     ],
 )
-def test_only_what_no_retry_can_mend_is_told_at_once(api: Nodes, status: dict, told: str) -> None:
+def test_only_permanent_errors_are_reported_at_once(api: Nodes, status: dict, told: str) -> None:
     api.status_of = lambda *_: status
     with pytest.raises(NotInstalled, match=told):
         install(api, team(api, "shop"), within=0)
     assert not api.all("pods")
 
 
-def test_an_image_that_no_node_gets_for_long_is_named_with_the_remedy(api: Nodes) -> None:
+def test_a_lasting_image_pull_failure_is_reported_with_a_remedy(api: Nodes) -> None:
     api.status_of = lambda *_: waiting("ImagePullBackOff", 'Back-off pulling image "python"')
     with pytest.MonkeyPatch.context() as patch, pytest.raises(NotInstalled, match=r'"python"\).*observer.image'):  # noqa: PT012
         patch.setattr(rollout, "_PULL_S", -1.0)
@@ -323,10 +325,10 @@ def test_an_image_that_no_node_gets_for_long_is_named_with_the_remedy(api: Nodes
     ("message", "told"),
     [
         ("(combined): Error creating: pods is forbidden: PodSecurity", "namespace holdfast: pods is forbidden: PodSec"),
-        ('forbidden: error looking up service account "default"', "no pod was made"),  # the namespace is too new
+        ('forbidden: error looking up service account "default"', "no pod was created"),  # the namespace is too new
     ],
 )
-def test_why_no_pod_may_be_made_is_told_in_the_clusters_words(
+def test_a_rejected_pod_is_reported_with_the_api_servers_message(
     api: Nodes, monkeypatch: pytest.MonkeyPatch, message: str, told: str
 ) -> None:
     monkeypatch.setattr(rollout, "REFUSED_S", -1.0)
@@ -336,14 +338,14 @@ def test_why_no_pod_may_be_made_is_told_in_the_clusters_words(
         install(api, team(api, "shop"), within=0)
 
 
-@pytest.mark.parametrize("workload", [agents.WORKLOAD, janitor.WORKLOAD], ids=lambda one: one.role)
-def test_they_run_on_linux_only(workload) -> None:
+@pytest.mark.parametrize("workload", [agents.WORKLOAD, janitor.WORKLOAD], ids=lambda workload: workload.role)
+def test_the_observer_and_the_janitor_run_on_linux_only(workload) -> None:
     assert workload._objects(Source())[-1]["spec"]["template"]["spec"]["nodeSelector"] == {"kubernetes.io/os": "linux"}
 
 
 def test_the_janitor_tolerates_only_the_control_planes_taint() -> None:
     tolerated = janitor.WORKLOAD._objects(Source())[-1]["spec"]["template"]["spec"]["tolerations"]
-    assert [one["key"] for one in tolerated] == [CONTROL_PLANE]
+    assert [toleration["key"] for toleration in tolerated] == [CONTROL_PLANE]
 
 
 @pytest.mark.parametrize(("kind", "suffix"), [("secrets", "-token"), ("configmaps", "")])

@@ -16,20 +16,20 @@ from holdfast.report.redaction import Redactor
 SECRETS = ['k3y/&<ü>+ "it\'s"\N{GRINNING FACE}z', "50%41\\n&amp;\\x=y", "a/b&c"]
 SPELLINGS: list[Callable[[str], str]] = [
     str,
-    lambda one: json.dumps(one)[1:-1].replace("/", "\\/").replace("&", "\\u0026").replace("<", "\\u003C"),
-    lambda one: json.dumps(json.dumps(one)[1:-1])[1:-1],
-    lambda one: quote(one, safe="&").replace("%2F", "%2f"),
-    lambda one: quote(quote_plus(one)),
+    lambda secret: json.dumps(secret)[1:-1].replace("/", "\\/").replace("&", "\\u0026").replace("<", "\\u003C"),
+    lambda secret: json.dumps(json.dumps(secret)[1:-1])[1:-1],
+    lambda secret: quote(secret, safe="&").replace("%2F", "%2f"),
+    lambda secret: quote(quote_plus(secret)),
     html.escape,
-    lambda one: "".join(f"&#{ord(letter)};" for letter in one),
-    lambda one: html.escape(quote(json.dumps(one)[1:-1], safe="&")),
-    lambda one: repr(one.encode())[2:-1],
+    lambda secret: "".join(f"&#{ord(letter)};" for letter in secret),
+    lambda secret: html.escape(quote(json.dumps(secret)[1:-1], safe="&")),
+    lambda secret: repr(secret.encode())[2:-1],
 ]
 
 
 @pytest.mark.parametrize("secret", SECRETS)
 @pytest.mark.parametrize("spelt", SPELLINGS)
-def test_only_the_secret_goes(secret: str, spelt: Callable[[str], str]) -> None:
+def test_only_the_secret_is_redacted(secret: str, spelt: Callable[[str], str]) -> None:
     (redactor := Redactor()).register(secret)
     text = '\\"a%20b\\":  &lt;{} is\\nunknown'
     assert excerpt(text.format(spelt(secret)), [secret]) == text.format(MASK)
@@ -37,16 +37,16 @@ def test_only_the_secret_goes(secret: str, spelt: Callable[[str], str]) -> None:
 
 
 @pytest.mark.parametrize("part", [slice(8), slice(-13, None), slice(5, 17)])
-def test_what_a_server_has_left_of_one(part: slice) -> None:
+def test_a_truncated_secret_is_redacted(part: slice) -> None:
     secret = "made/up&only-for-this-test"
     assert excerpt(f"no key {quote(secret[part])}...", [secret]) == f"no key {MASK}..."
 
 
 @pytest.mark.parametrize("user", ["a", "ab", "abc"])
-def test_within_base64(user: str) -> None:
+def test_a_secret_inside_base64_is_redacted(user: str) -> None:
     coded = base64.b64encode(f"{user}:~~~~~~~~~~~~~~~~~~".encode()).decode()
     assert len(excerpt(quote(coded), ["~" * 18]).replace(MASK, "")) < 14
 
 
-def test_neighbours_that_make_an_escape_of_its_beginning() -> None:
+def test_a_secret_is_redacted_if_its_start_forms_an_escape_with_the_preceding_text() -> None:
     assert excerpt("100%abcdef", ["abcdef"]) == f"100%{MASK}"

@@ -1,4 +1,4 @@
-"""Traffic goes as fast as its target takes without strain, and yields to a rate limit."""
+"""Traffic runs as fast as its target can handle, and obeys rate limits."""
 
 import asyncio
 import math
@@ -51,11 +51,11 @@ def test_a_quick_target_gets_the_cap_and_no_more():
     assert (highest, pace.extra) == (300, 5)
 
 
-def test_a_distant_target_is_not_taken_for_a_strained_one():
+def test_a_distant_target_is_not_mistaken_for_an_overloaded_one():
     assert paces(lambda _: 0.08)[1] == 300
 
 
-def test_a_fault_meets_only_a_rate_that_was_served_without_strain():
+def test_the_rate_during_a_fault_never_exceeds_the_proven_rate():
     pace, highest = paces(lambda rate: 0.01 if rate <= 120 else 0.2)
     pace.allow(300, 6.0, dense=True)
     assert highest <= 240
@@ -63,7 +63,7 @@ def test_a_fault_meets_only_a_rate_that_was_served_without_strain():
 
 
 @pytest.mark.parametrize(("latency", "thinned"), [(0.002, False), (0.2, True), (2, False)], ids=str)
-def test_during_a_fault_only_slow_errors_thin_it_out_and_not_silence(latency, thinned):
+def test_during_a_fault_slow_errors_lower_the_rate_but_timeouts_do_not(latency, thinned):
     pace, _ = paces(lambda _: 0.002)
     pace.allow(300, 6.0, dense=True)
     for moment in range(7, 40):
@@ -74,7 +74,7 @@ def test_during_a_fault_only_slow_errors_thin_it_out_and_not_silence(latency, th
     assert pace.extra == 5
 
 
-def test_an_error_without_a_fault_halves_it_for_good_but_leaves_the_steady_rate():
+def test_an_error_without_a_fault_halves_the_peak_rate_but_not_the_steady_rate():
     pace, _ = paces(lambda _: 0.002)
     pace.failed(PAGE, 6.0, 6.0)
     pace.allow(300, 7.0, dense=True)
@@ -99,13 +99,13 @@ def quick_row(seconds):
     """Ten steady attempts a second, and ninety between them."""
     times = [number / 100 for number in range(int(seconds * 100))]
     made = [Attempt(SALES, number, at, at, at + 0.005, "ok") for number, at in enumerate(times)]
-    return [replace(one, extra="dense") if one.seq % 10 else one for one in made]
+    return [replace(attempt, extra="dense") if attempt.seq % 10 else attempt for attempt in made]
 
 
 @pytest.mark.parametrize(
     ("seconds", "spent", "settled"), [(4, True, False), (6, True, True), (19, False, False), (21, False, True)]
 )
-def test_extra_attempts_shorten_the_watch_only_when_the_fault_is_spent(seconds, spent, settled):
+def test_extra_attempts_shorten_the_observation_only_once_the_fault_is_over(seconds, spent, settled):
     writers = traffic.Traffic(Run(quick_row(seconds)), "ledger", SALES)
     assert (writers.fault_watch.poll_recovery(0.0, lambda: spent) >= writers.specification.min_successes) is settled
 
@@ -160,7 +160,7 @@ def look(world, needed):
     return world.traffic
 
 
-def test_a_website_with_a_rate_limit_is_not_red_for_it(limited):
+def test_a_rate_limit_does_not_fail_a_website(limited):
     world = limited(20)
     visitors = look(world, 40)
     world.things.put(rollout.release(world))
@@ -176,7 +176,7 @@ def test_the_profile_caps_the_steady_rate_too(limited):
     visitors = look(limited(1000, "most_per_second: 20"), 30)
     visitors.warm_up(20)
     attempts = visitors.stop().attempts()
-    assert not any(one.extra for one in attempts)
+    assert not any(attempt.extra for attempt in attempts)
     assert attempts[20].planned - attempts[0].planned == pytest.approx(1.0, abs=0.001)
 
 
@@ -185,18 +185,20 @@ def test_single_requests_wait_for_a_rate_limit(limited):
     Limited.filled = math.inf  # the first request finds the bucket empty, however slowly the others follow
     answers = website.send_all([HttpRequest("GET", "/")] * 20, 8)
     assert Limited.refused
-    assert [one.status for one in answers] == [200] * 20
+    assert [answer.status for answer in answers] == [200] * 20
 
 
-def test_a_website_that_answers_only_429_is_not_judged(limited, monkeypatch):
+def test_a_website_that_returns_only_429_is_inconclusive(limited, monkeypatch):
     monkeypatch.setattr(rate_limits, "_PATIENCE_S", 0.6)
     with raises_explained(Unknown, headline=r"with 429 .*exempt the observer"):
         limited(0).installation.customers("looking at pages")
 
 
-def test_extra_attempts_never_wait_for_a_name_and_reuse_only_a_single_address(monkeypatch):
+def test_extra_attempts_never_wait_for_dns_and_cache_only_a_single_address(monkeypatch):
     known = {"service": ["10.0.0.1"], "headless": ["10.0.0.2", "10.0.0.3"]}
-    monkeypatch.setattr(socket, "getaddrinfo", lambda host, *_: [(0, 0, 0, "", (one, 0)) for one in known[host]])
+    monkeypatch.setattr(
+        socket, "getaddrinfo", lambda host, *_: [(0, 0, 0, "", (address, 0)) for address in known[host]]
+    )
 
     async def story():
         names = RecentNames()

@@ -1,4 +1,4 @@
-"""What goes with the suite's own pods is enough for an image that has only Python and libpq."""
+"""The packages that holdfast sends to its pods are enough for an image that has only Python and libpq."""
 
 from __future__ import annotations
 

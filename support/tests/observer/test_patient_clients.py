@@ -1,4 +1,4 @@
-"""A connection that hangs is no answer: a patient client waits for it as long as for a page."""
+"""A plan can raise the connect timeout, for clients that wait as long for a connection as for a page."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A probe in a process of its own: the same answers, and an honest one when the process is lost."""
+"""A probe in a subprocess gives the same results, and an indeterminate one if the subprocess dies."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def in_time(work: Coroutine[Any, Any, None]) -> None:
 
 
 @pytest.mark.process
-def test_an_attempt_is_made_by_another_process_and_told_as_its_own() -> None:
+def test_the_subprocess_makes_the_attempt_and_returns_its_result() -> None:
     async def work() -> None:
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
@@ -62,7 +62,7 @@ def test_an_attempt_is_made_by_another_process_and_told_as_its_own() -> None:
 
 
 @pytest.mark.process
-def test_a_lost_process_leaves_its_attempts_unknown_and_sends_nothing_more() -> None:
+def test_a_dead_subprocess_leaves_its_attempts_indeterminate_and_sends_no_more() -> None:
     async def work() -> None:
         with socket.socket() as silent:  # takes connections and says nothing
             silent.bind(("127.0.0.1", 0))
@@ -81,7 +81,7 @@ def test_a_lost_process_leaves_its_attempts_unknown_and_sends_nothing_more() -> 
     in_time(work())
 
 
-def test_what_does_not_compute_is_made_here() -> None:
+def test_a_cheap_probe_runs_in_the_agents_process() -> None:
     assert isinstance(probe_or_subprocess(read_probe("looks", 5, "http://x", "1", {}).spec()), HttpProbe)
 
 

@@ -1,4 +1,4 @@
-"""The suite's side of a run: marks, piecewise reading, waiting, clocks, questions."""
+"""The client side of a probe run: marks, reading in chunks, waiting, clocks and queries."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def run() -> tuple[ProbeRun, FakeAgent, FakeClock]:
     return ProbeRun("one", agent, 3.0, clock), agent, clock
 
 
-def test_it_waits_for_confirmed_writes() -> None:
+def test_a_run_waits_for_confirmed_writes() -> None:
     probing, _, clock = run()
     assert probing.wait_confirmed(20, "sale", within=60) >= 20
     assert 20 <= clock.time < 24
@@ -82,7 +82,7 @@ def test_a_long_journal_is_read_in_pieces_and_a_short_rest_by_one_call() -> None
     assert (probing.confirmed("sale"), agent.asked) == (8005, 4)
 
 
-def test_too_few_confirmed_writes_are_unknown_not_broken() -> None:
+def test_too_few_confirmed_writes_are_inconclusive_not_broken() -> None:
     probing, _, _ = run()
     with raises_explained(Unknown, headline="100 confirmed sale attempts"):
         probing.wait_confirmed(100, "sale", within=10)
@@ -102,7 +102,7 @@ def test_an_agent_that_is_cut_off_is_waited_for() -> None:
     assert clock.time >= 12
 
 
-def test_marks_and_moments_on_the_suites_clock() -> None:
+def test_marks_are_converted_to_the_local_clock() -> None:
     probing, _, clock = run()
     clock.time = 7.0
     assert probing.mark("fault-1") == 1007.0
@@ -157,9 +157,9 @@ def test_the_agent_on_the_control_plane_is_asked_unless_another_is_named() -> No
     assert [pod for pod, _, _ in cluster.asked] == ["observer-two", "observer-one"]
 
 
-def test_a_machine_without_agent_is_told() -> None:
+def test_a_node_without_an_agent_is_reported() -> None:
     asking, _ = observer({})
-    with pytest.raises(ObserverError, match="no agent of the observer is ready on three"):
+    with pytest.raises(ObserverError, match="no observer pod is ready on three"):
         asking.ask_dns("shop", node="three")
 
 
@@ -172,7 +172,7 @@ def test_sql_answers_and_errors() -> None:
     assert refused.ask_sql("db", 5432, "u", "p", "d", "INSERT").sqlstate == "25006"
 
 
-def test_redis_answers_and_refusals() -> None:
+def test_redis_replies_and_errors() -> None:
     asking, _ = observer({"answers": ["OK", None]})
     assert asking.ask_redis("redis", 6379, "p", [["SET", "a", "b"], ["GET", "c"]]) == ["OK", None]
     refusing, _ = observer({"answers": [{"refused": "READONLY no"}]})
@@ -184,8 +184,8 @@ def test_redis_answers_and_refusals() -> None:
         away.ask_redis("redis", 6379, "p", [["PING"]])
 
 
-@pytest.mark.parametrize(("status", "word"), [(0, "cannot be reached"), (400, "answered 400")])
-def test_an_observer_that_does_not_work_is_no_statement_about_the_system(status: int, word: str) -> None:
+@pytest.mark.parametrize(("status", "word"), [(0, "cannot be reached"), (400, "returned HTTP 400")])
+def test_a_failing_observer_is_not_blamed_on_the_system(status: int, word: str) -> None:
     asking, _ = observer({}, status)
     with pytest.raises(ObserverError, match=word):
         asking.ask_http("http://shop/")

@@ -1,4 +1,4 @@
-"""Runs of the agent and its own server: open loop, a life before this one, nothing secret in the lines."""
+"""The agent's runs and HTTP API: the open-loop schedule, restarts, and keeping secrets out of the journal."""
 
 from __future__ import annotations
 
@@ -37,11 +37,13 @@ def test_attempts_begin_at_their_planned_times_while_others_hang(tmp_path: Path)
     journal = played(story, silent)
     attempts = journal.attempts("page")
     assert len(attempts) > 10  # 50 per second for 0.6 s on a machine that may be busy; closed-loop it would be two
-    assert [one.planned for one in attempts] == pytest.approx([journal.begin + n / 50 for n in range(len(attempts))])
+    assert [attempt.planned for attempt in attempts] == pytest.approx(
+        [journal.begin + n / 50 for n in range(len(attempts))]
+    )
     assert all(later.start < earlier.end for earlier, later in pairwise(attempts)), "nobody waits for another"
-    assert {one.outcome for one in attempts} == {"fail"}
-    assert all(one.seconds > 0.35 for one in attempts)
-    assert median(one.start - one.planned for one in attempts) < 0.2  # seconds: half of what each hangs
+    assert {attempt.outcome for attempt in attempts} == {"fail"}
+    assert all(attempt.seconds > 0.35 for attempt in attempts)
+    assert median(attempt.start - attempt.planned for attempt in attempts) < 0.2  # seconds: half of what each hangs
     assert journal.marks["fault-1"] >= journal.begin - 0.01
     assert journal.ended
     assert not journal.interrupted
@@ -60,7 +62,7 @@ def test_uneven_attempts_do_not_fall_into_step_with_a_round_robin(tmp_path: Path
         journal.feed(runs.lines("one", 0))
         return journal
 
-    dense = sorted(one.planned for one in played(story, silent).attempts("page"))[:400]
+    dense = sorted(attempt.planned for attempt in played(story, silent).attempts("page"))[:400]
     assert 399 / (dense[-1] - dense[0]) == pytest.approx(150, rel=0.15)
     steady = [dense[0] + (n + 0.2) / 50 for n in range(110)]
     pods = [turn % 2 for turn, at in enumerate(sorted(dense + steady)) if at in steady]
@@ -75,7 +77,7 @@ def test_a_run_that_was_cut_off_by_a_restart_says_so(tmp_path: Path) -> None:
     assert journal.end_reason == "the observer was restarted"
 
 
-def test_the_agents_own_server(tmp_path: Path) -> None:
+def test_the_agents_http_api(tmp_path: Path) -> None:
     async def story(port: int) -> list[tuple[int, Any]]:
         runs = Runs(tmp_path)
         server = await AgentServer(runs, "node-1", "key").serve("127.0.0.1", 0)
@@ -145,7 +147,7 @@ def test_the_agents_own_server(tmp_path: Path) -> None:
 
 
 @pytest.mark.process
-def test_no_password_is_ever_written_into_the_lines(tmp_path: Path) -> None:
+def test_no_password_is_ever_written_to_the_journal(tmp_path: Path) -> None:
     async def story(port: int) -> bytes:
         runs = Runs(tmp_path)
         specs: list[ProbeSpec] = [
@@ -177,7 +179,7 @@ def test_no_password_is_ever_written_into_the_lines(tmp_path: Path) -> None:
     assert b"top-secret" not in played(story, silent)
 
 
-def test_a_question_to_the_database_that_gets_no_answer_says_so() -> None:
+def test_a_sql_query_without_a_response_reports_a_timeout() -> None:
     question = {"kind": "sql", "port": 0, "host": "127.0.0.1", "user": "u", "password": "p", "database": "d"}
 
     async def story(port: int) -> dict[str, Any]:

@@ -46,17 +46,17 @@ def settle(attempts: list[Attempt]) -> tuple[int, float]:
     return traffic.fault_watch.poll_recovery(0.0, lambda: False), traffic.fault_watch.settled_until
 
 
-def test_two_hundred_in_a_row_settle_it() -> None:
+def test_traffic_has_settled_after_200_consecutive_successes() -> None:
     assert settle(sales(200)) == (200, float("inf"))
 
 
-def test_what_is_still_under_way_is_left_out_of_the_verdict() -> None:
+def test_attempts_in_flight_are_left_out_of_the_verdict() -> None:
     attempts = sales(201)
     assert settle([*attempts[:-1], replace(attempts[-1], outcome="open")]) == (200, attempts[-1].start)
 
 
 @pytest.mark.parametrize("outcome", ["fail", "info"])
-def test_a_failure_begins_the_count_anew(outcome: Outcome) -> None:
+def test_a_failure_resets_the_streak(outcome: Outcome) -> None:
     attempts = sales(250)
     attempts[100] = replace(attempts[100], outcome=outcome, end=attempts[240].start)
     # Nothing is left out of a verdict that has too little to say.
@@ -71,7 +71,7 @@ def test_an_attempt_that_hangs_is_waited_for_however_many_succeed_beside_it() ->
     assert settle(attempts)[0] == 349
 
 
-def test_quick_customers_go_on_until_the_service_counts_as_back() -> None:
+def test_fast_traffic_continues_until_the_service_counts_as_recovered() -> None:
     assert settle(sales(200, slot=0.02))[0] == 0  # four seconds
     assert settle(sales(260, slot=0.02))[0] == 260
 

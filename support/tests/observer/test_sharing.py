@@ -43,12 +43,12 @@ def test_an_agent_that_another_run_has_asked_for_meanwhile_is_kept(api: Nodes) -
     assert sorted(api.agents()) == ["n000", "n001", "n005", "n007"]
 
 
-def test_namespaces_that_are_gone_keep_no_node_and_no_version(api: Nodes) -> None:
+def test_deleted_namespaces_release_their_nodes_and_versions(api: Nodes) -> None:
     for number, image in enumerate([GOOD, OTHER, OTHER], 4):
         install(api, last := team(api, f"preview-{number}", f"n00{number}"), image)
         if number < 6:
             api.cluster().delete("namespaces", f"preview-{number}")
-    assert [[*users_of(one)] for one in api.all("daemonsets").values()] == [["preview-6"]]
+    assert [[*users_of(daemon_set)] for daemon_set in api.all("daemonsets").values()] == [["preview-6"]]
     install(api, last, OTHER)
     assert sorted(api.agents()) == ["n000", "n001", "n006"]
 

@@ -19,7 +19,7 @@ def started(runs, monkeypatch, attempt, left=()):
     return runs.start(ProbePlan([StoreProbe("toy", "w", 100, "l", {})], HUNG_S, left).body("dead-1"))
 
 
-def test_an_attempt_that_was_left_out_does_not_count_as_unanswered(tmp_path, monkeypatch):
+def test_a_skipped_attempt_does_not_count_as_hanging(tmp_path, monkeypatch):
     made = []
 
     async def attempt(_, seq):
@@ -31,12 +31,12 @@ def test_an_attempt_that_was_left_out_does_not_count_as_unanswered(tmp_path, mon
         await until(lambda: len(made) > 3)
         run.stop()
         await until(lambda: not run.running)
-        assert run._brake._probes["w"].open == {}
+        assert run._brake._probes["w"].in_flight == {}
 
     asyncio.run(story())
 
 
-def test_the_janitor_is_asked_back_while_a_write_could_undo_the_cleanup(tmp_path, monkeypatch):
+def test_the_janitor_must_retry_while_a_write_could_undo_the_cleanup(tmp_path, monkeypatch):
     async def story():
         begun, gate, runs = asyncio.Event(), asyncio.Event(), Runs(tmp_path)
 
@@ -52,7 +52,7 @@ def test_the_janitor_is_asked_back_while_a_write_could_undo_the_cleanup(tmp_path
         run = started(runs, monkeypatch, attempt, [{"kind": "dns", "host": "127.0.0.1", "within": HUNG_S}])
         agent = server.AgentServer(runs, "node", "token", {})
         await begun.wait()
-        assert await stop() == (503, ["attempts were still under way"])
+        assert await stop() == (503, ["writes were still in flight during the clean-up"])
         gate.set()
         await until(lambda: not run.running)
         assert await stop() == (200, [])

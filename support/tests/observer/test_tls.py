@@ -1,4 +1,4 @@
-"""The agent with certificates, on kept connections, with datagrams, and as a server that keeps what it hears."""
+"""The agent's TLS verification, keep-alive connections, UDP queries and decoy server."""
 
 from __future__ import annotations
 
@@ -24,19 +24,19 @@ async def called_as(name: str) -> tuple[dict[str, Any], dict[str, Any]]:
     return answer, await ask({"kind": "heard", "port": place["port"]})
 
 
-def test_who_proves_its_name_gets_the_request_as_it_was_written() -> None:
+def test_a_verified_server_receives_the_request_unchanged() -> None:
     answer, heard = asyncio.run(called_as("door"))
     assert answer["text"] == '{"a": 1}'
-    assert [(one["line"], one["body"]) for one in heard["requests"]] == [("POST /in HTTP/1.1", "{broken")]
+    assert [(request["line"], request["body"]) for request in heard["requests"]] == [("POST /in HTTP/1.1", "{broken")]
 
 
-def test_who_has_another_name_is_greeted_and_gets_nothing() -> None:
+def test_a_server_with_the_wrong_name_gets_a_handshake_but_no_request() -> None:
     answer, heard = asyncio.run(called_as("window"))
     assert "CERTIFICATE_VERIFY_FAILED" in answer["error"]
     assert (heard["greetings"], heard["requests"]) == (1, [])
 
 
-def test_a_connection_is_kept_until_the_other_side_says_that_it_ends() -> None:
+def test_a_connection_is_reused_until_the_server_closes_it() -> None:
     connections = []
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -52,7 +52,7 @@ def test_a_connection_is_kept_until_the_other_side_says_that_it_ends() -> None:
     assert len(connections) == 2
 
 
-def test_a_datagram_is_sent_at_its_moment_and_answered() -> None:
+def test_a_datagram_is_sent_at_its_scheduled_time_and_answered() -> None:
     class Echo(asyncio.DatagramProtocol):
         def connection_made(self, transport: Any) -> None:
             self.transport = transport

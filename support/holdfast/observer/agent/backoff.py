@@ -1,8 +1,9 @@
-"""Lowers a run's steady rate while its target strains or fails, and raises it again to find out whose doing that was.
+"""Lowers the request rate while the target is slow or failing, to find out whether holdfast's load is the cause.
 
-Trouble drops the run to its lowest rate. If that helps, the run returns to the rate that it had; if the trouble then
-comes back at once, the run stays low for longer, and goes on at half of that rate. If it does not help, the trouble is
-the target's own, and is measured at the full rate. `holdfast.verdicts.own_load` draws the conclusions.
+Late or failed attempts start a slow phase, at a low rate. If that helps, the run returns to its previous rate. If the
+problem then recurs at once, the next slow phase is longer, and the run continues at half of that rate. If slowing down
+does not help, the load is not the cause: backoff is suspended, and the outage is measured at the full rate.
+`holdfast.verdicts.own_load` draws the conclusions.
 """
 
 from __future__ import annotations
@@ -10,192 +11,229 @@ from __future__ import annotations
 from collections import defaultdict, deque
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from math import inf
 from statistics import median
 from typing import Literal
 
 from .pace import SLOWEST
 
-_LOW = 0.3  # of the planned rate, if that is less than SLOWEST
-_LOWEST, _LOWEST_AFTER_S = 1.0, 5.0  # attempts per second, once nothing has been answered in time for so long
-# An answer is late after this multiple of the usual latency, plus so long: well before a kubelet's probe gives up.
-_SLOWER, _SLACK_S = 4, 0.3
-_USUAL_OF, _USUAL_FROM = 15, 3  # the usual latency is the lowest median of so many successes; of so many at least
-_WINDOW = 4  # attempts that are judged together, at least
-_LATE, _LATE_WINDOWS = 1 / 3, 2  # share of late attempts that is trouble, in so many windows in a row
-_FAILED, _FAILED_WINDOWS = 0.1, 3  # the same of failed ones
-_CLEAN, _CLEAN_AGAIN = 8, 40  # good attempts in a row that end a slow phase; when speeding up had brought trouble back
-_AT_ONCE_S = 6.0  # trouble so soon after speeding up has come back at once
-_HELPS_S, _DRAINED_S = 4.0, 1.5  # slowing down must help within so long; earlier attempts still meet the backlog
-DRAINS_S = 20.0  # the same after late answers: a queue must drain, and a pod that failed its probes be ready again
-_EXCUSED_S = 15.0  # until slowing down is tried again, when it has not helped
-_FLAT, _FLAT_OF = 1.5, 12  # so many latencies within this factor of each other, and without a trend, show no queue
-_RAISE_S = 10.0  # without trouble, until a lowered rate is doubled; twice as long each time that this fails
+_SLOW_FACTOR = 0.3  # share of the planned rate in a slow phase, unless `SLOWEST` is lower
+_MIN_RATE = 1.0  # attempts per second while the target hangs
+_MIN_RATE_AFTER_S = 5.0  # time without a timely response after which the target counts as hanging
+# A response is late after this multiple of the baseline latency, plus the slack: well before a kubelet probe fails.
+_LATE_MULTIPLE, _SLACK_S = 4, 0.3
+_BASELINE_SAMPLES, _MIN_BASELINE_SAMPLES = 15, 3  # the baseline latency is the lowest moving median of successes
+_WINDOW = 4  # minimum number of attempts that are evaluated together
+# A slow phase starts at this share of late or failed attempts, over this many consecutive windows.
+_LATE_SHARE, _LATE_WINDOWS = 1 / 3, 2
+_FAILED_SHARE, _FAILED_WINDOWS = 0.1, 3
+_GOOD_STREAK, _GOOD_STREAK_AFTER_RELAPSE = 8, 40  # consecutive good attempts that end a slow phase
+_RELAPSE_S = 6.0  # a problem this soon after raising the rate is a relapse
+_MUST_HELP_WITHIN_S = 4.0  # time that a slow phase gets to show an effect
+DRAINS_S = 20.0  # that time after late responses: a queue must drain, and an unready pod become ready again
+_BACKLOG_S = 1.5  # attempts this early in a slow phase still wait behind the backlog
+_SUSPENSION_S = 15.0  # how long backoff is suspended after slowing down did not help
+_FLAT_RATIO, _FLAT_SAMPLES = 1.5, 12  # latencies within this ratio, and without a trend, indicate no queue
+_RAISE_S = 10.0  # healthy time until a lowered rate is doubled; this time doubles after each relapse
 
 Kind = Literal["good", "failed", "late"]
 
 
 @dataclass(frozen=True, slots=True)
-class _Seen:
+class _RatedAttempt:
     begun: float
     kind: Kind
 
 
-def late_after(usual: float) -> float:
-    """The latency from which an answer shows strain."""
-    return _SLOWER * usual + _SLACK_S
+def late_after(baseline_latency: float) -> float:
+    """Return the latency in seconds above which a response counts as late, given the target's normal latency."""
+    return _LATE_MULTIPLE * baseline_latency + _SLACK_S
 
 
 class Backoff:
-    """Sees the steady attempts of one run. `usual`: their planned rate in all. `waits`: as for `Brake`."""
+    """Watches the steady attempts of one run, and caps their rate while too many are late or fail."""
 
-    def __init__(self, usual: float, waits: Mapping[str, float]) -> None:
+    def __init__(self, planned_rate: float, polling_s: Mapping[str, float]) -> None:
+        """Take the total attempts per second, and the seconds for which each probe's attempts may poll on purpose."""
         self.cap = inf  # the highest factor of the planned rate that is allowed now, extra attempts included
         self.slowed_at: float | None = None  # when the present slow phase began
-        self.raised_at: float | None = None  # the speeding up that it followed at once
-        self._usual, self._waits = usual, waits
-        self._low = min(_LOW, SLOWEST / usual)
-        self._left = self._next = inf  # the caps before and after the slow phase
-        self._full = inf  # the factor that first met trouble
-        self._raised, self._raise_s = -inf, _RAISE_S
-        self._since = -inf  # earlier attempts met another rate
-        self._open: dict[tuple[str, int], float] = {}
-        self._seen: list[_Seen] = []
-        self._windows: deque[Sequence[_Seen]] = deque(maxlen=max(_LATE_WINDOWS, _FAILED_WINDOWS))
-        self._latencies: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_USUAL_OF))
-        self._best: dict[str, float] = {}
-        self._excused_until, self._excused_late = -inf, 0.0
-        self._away: set[str] = set()  # while excused: the probes that had no success at the lowest rate
-        self._queued = -inf  # start of the latest attempt that succeeded late, other than at the lowest rate
-        self._tolerated: dict[str, float] = {}  # while excused: the latency that the lowest rate had met
-        self._slow_answers: dict[str, list[float]] = defaultdict(list)  # of this slow phase
-        self._begun: dict[tuple[str, int], float] = {}
+        self.raised_at: float | None = None  # if this slow phase is a relapse: when the rate had been raised
+        self._planned_rate, self._polling_s = planned_rate, polling_s
+        self._slow_factor = min(_SLOW_FACTOR, SLOWEST / planned_rate)
+        self._cap_before = self._cap_after = inf  # the caps before and after the slow phase
+        self._first_bad_factor = inf
+        self._last_raise, self._raise_s = -inf, _RAISE_S
+        self._changed_at = -inf  # attempts that started earlier ran at another rate
+        self._unrated: dict[tuple[str, int], float] = {}
+        self._rated: list[_RatedAttempt] = []
+        self._windows: deque[Sequence[_RatedAttempt]] = deque(maxlen=max(_LATE_WINDOWS, _FAILED_WINDOWS))
+        self._latencies: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_BASELINE_SAMPLES))
+        self._baseline: dict[str, float] = {}
+        self._suspended_until, self._tolerated_late_share = -inf, 0.0
+        self._down_probes: set[str] = set()  # while suspended: the probes without a success in the slow phase
+        self._last_queued = -inf  # start of the latest attempt that succeeded late outside a slow phase
+        self._tolerated_latency: dict[str, float] = {}  # while suspended: each probe's latency in the slow phase
+        self._slow_phase_latencies: dict[str, list[float]] = defaultdict(list)
+        self._start_times: dict[tuple[str, int], float] = {}
 
     def begun(self, probe: str, seq: int, now: float) -> None:
-        self._open[probe, seq] = self._begun[probe, seq] = now
+        """Record that attempt number `seq` of this probe has started."""
+        self._unrated[probe, seq] = self._start_times[probe, seq] = now
 
     def dropped(self, probe: str, seq: int) -> None:
-        """The attempt says nothing, as after HTTP 429."""
-        self._open.pop((probe, seq), None)
-        self._begun.pop((probe, seq), None)
+        """Forget an attempt that counts as neither success nor failure, such as one throttled with HTTP 429."""
+        self._unrated.pop((probe, seq), None)
+        self._start_times.pop((probe, seq), None)
 
     def ended(self, probe: str, seq: int, now: float, *, served: bool) -> None:
-        if (begun := self._begun.pop((probe, seq), None)) is None:
+        """Rate a finished attempt as good, late or failed, and update the baseline latency if it succeeded."""
+        if (begun := self._start_times.pop((probe, seq), None)) is None:
             return
-        if self._open.pop((probe, seq), None) is not None:
-            late = now - begun > self._patience(probe, now)
-            self._note(begun, "late" if late else "good" if served else "failed")
+        if self._unrated.pop((probe, seq), None) is not None:
+            if now - begun > self._late_threshold(probe, now):
+                self._record_rating(begun, "late")
+            else:
+                self._record_rating(begun, "good" if served else "failed")
         if served:
-            (latest := self._latencies[probe]).append(now - begun)
-            if len(latest) >= _USUAL_FROM:
-                self._best[probe] = min(median(latest), self._best.get(probe, inf))
+            latest = self._latencies[probe]
+            latest.append(now - begun)
+            if len(latest) >= _MIN_BASELINE_SAMPLES:
+                self._baseline[probe] = min(median(latest), self._baseline.get(probe, inf))
             if self.slowed_at is not None and begun >= self.slowed_at:
-                self._slow_answers[probe].append(now - begun)
-            elif now - begun > self._patience(probe, now):
-                self._queued = max(self._queued, begun)
-            if probe in self._away and now < self._excused_until:  # what fails from here on is not that outage
-                self._excused_until = now
-                self._change(self.cap, now)
+                self._slow_phase_latencies[probe].append(now - begun)
+            elif now - begun > self._late_threshold(probe, now):
+                self._last_queued = max(self._last_queued, begun)
+            if probe in self._down_probes and now < self._suspended_until:  # the outage is over, so resume backoff
+                self._suspended_until = now
+                self._set_cap(self.cap, now)
 
-    def usual_factor(self, otherwise: float) -> float:
-        """The steady factor apart from a slow phase; `otherwise`: what it would be without any cap."""
-        return min(otherwise, self.cap if self.slowed_at is None else self._left)
+    def usual_factor(self, uncapped_factor: float) -> float:
+        """Return the share of the planned rate that the run sends when it is not in a temporary slow phase."""
+        return min(uncapped_factor, self.cap if self.slowed_at is None else self._cap_before)
 
     def faulted(self) -> None:
-        """Trouble from now on may be a fault's, however lately the rate was raised."""
-        self._raised = -inf
+        """Record that a fault is being injected, so that new failures are not blamed on a recent rate increase."""
+        self._last_raise = -inf
 
     def release(self) -> None:
-        """Lifts the cap; `tick` is not to be called again."""
+        """Remove the rate cap for good. Do not call `tick` afterwards."""
         self.cap, self.slowed_at, self.raised_at = inf, None, None
 
     def tick(self, now: float, factor: float, *, testing: bool) -> bool:
-        """Whether `cap` has changed. `factor`: the present one. `testing`: whether a verdict needs the cause."""
-        for key in [key for key, begun in self._open.items() if now - begun > self._patience(key[0], now)]:
-            self._note(self._open.pop(key), "late")
-        was = (self.cap, self.slowed_at)
+        """Re-evaluate the rate cap, and return whether it has changed or a slow phase has started or ended.
+
+        `factor` is the current rate divided by the planned rate. `testing` means that a verdict depends on whether
+        holdfast's load causes the failures, so the previous rate is tried again after a slow phase.
+        """
+        for key in [key for key, begun in self._unrated.items() if now - begun > self._late_threshold(key[0], now)]:
+            self._record_rating(self._unrated.pop(key), "late")
+        previous = (self.cap, self.slowed_at)
         if self.slowed_at is None:
-            self._while_fast(now, factor, testing=testing)
+            self._tick_normal_phase(now, factor, testing=testing)
         else:
-            self._while_slow(now, self.slowed_at)
-        return (self.cap, self.slowed_at) != was
+            self._tick_slow_phase(now, self.slowed_at)
+        return (self.cap, self.slowed_at) != previous
 
-    def _while_fast(self, now: float, factor: float, *, testing: bool) -> None:
-        if len(self._seen) >= _WINDOW:
-            self._windows.append(self._seen)
-            self._seen = []
-        if self._is_troubled(now) and factor > self._low:
-            again = now - self._raised <= _AT_ONCE_S
-            self._full = factor if self.cap == inf else self._full
-            self._left, self._next = self.cap, max(self._low, factor / 2) if again or not testing else self.cap
-            self._raise_s *= 2 if again and self.cap < inf else 1
-            self.slowed_at, self.raised_at = now, self._raised if again and testing else None
-            self._slow_answers.clear()
-            self._change(self._low, now)
-        elif self.cap < inf and now - self._since >= self._raise_s and now >= self._excused_until:
-            self._raised = now
-            self._change(2 * self.cap if 2 * self.cap < self._full else inf, now)
+    def _tick_normal_phase(self, now: float, factor: float, *, testing: bool) -> None:
+        """Start a slow phase if the target is struggling, or double a lowered cap after a healthy period."""
+        if len(self._rated) >= _WINDOW:
+            self._windows.append(self._rated)
+            self._rated = []
+        if self._should_slow_down(now) and factor > self._slow_factor:
+            is_relapse = now - self._last_raise <= _RELAPSE_S
+            if self.cap == inf:
+                self._first_bad_factor = factor
+            elif is_relapse:
+                self._raise_s *= 2
+            self._cap_before = self.cap
+            self._cap_after = max(self._slow_factor, factor / 2) if is_relapse or not testing else self.cap
+            self.slowed_at = now
+            self.raised_at = self._last_raise if is_relapse and testing else None
+            self._slow_phase_latencies.clear()
+            self._set_cap(self._slow_factor, now)
+        elif self.cap < inf and now - self._changed_at >= self._raise_s and now >= self._suspended_until:
+            self._last_raise = now
+            self._set_cap(2 * self.cap if 2 * self.cap < self._first_bad_factor else inf, now)
 
-    def _is_troubled(self, now: float) -> bool:
-        excused, windows = now < self._excused_until, list(self._windows)
-        late = [_share(one, "late") for one in windows[-_LATE_WINDOWS:]]
-        if len(late) == _LATE_WINDOWS and min(late) >= _LATE + excused * self._excused_late:
+    def _should_slow_down(self, now: float) -> bool:
+        """Return whether enough recent attempts were late or have failed to justify lowering the rate."""
+        is_suspended = now < self._suspended_until
+        windows = list(self._windows)
+        late_shares = [_share_rated(window, "late") for window in windows[-_LATE_WINDOWS:]]
+        tolerated_share = self._tolerated_late_share if is_suspended else 0.0
+        if len(late_shares) == _LATE_WINDOWS and min(late_shares) >= _LATE_SHARE + tolerated_share:
             return True
-        failing = len(windows) == _FAILED_WINDOWS and all(_share(one, "failed") for one in windows)
-        if not failing or (excused and not self._tolerated):
+        failing = len(windows) == _FAILED_WINDOWS and all(_share_rated(window, "failed") for window in windows)
+        if not failing or (is_suspended and not self._tolerated_latency):
             return False
-        return _share([one for some in windows for one in some], "failed") >= _FAILED
+        return _share_rated(list(chain.from_iterable(windows)), "failed") >= _FAILED_SHARE
 
-    def _while_slow(self, now: float, began: float) -> None:
-        seen = sorted(self._seen, key=lambda one: one.begun)
-        clean = _CLEAN if self.raised_at is None else _CLEAN_AGAIN
-        drained = [one for one in seen if one.begun >= began + _DRAINED_S]
-        answered = [one.begun for one in drained if one.kind != "late"]
+    def _tick_slow_phase(self, now: float, phase_start: float) -> None:
+        """End the slow phase once it has helped or clearly has not. Slow down further while the target hangs."""
+        attempts = sorted(self._rated, key=lambda attempt: attempt.begun)
+        needed_streak = _GOOD_STREAK if self.raised_at is None else _GOOD_STREAK_AFTER_RELAPSE
+        after_backlog = [attempt for attempt in attempts if attempt.begun >= phase_start + _BACKLOG_S]
+        timely_starts = [attempt.begun for attempt in after_backlog if attempt.kind != "late"]
         # A queue makes the earlier attempts wait, not those that follow a quick answer.
-        still = [one for one in drained if answered and one.begun > answered[0] and one.kind != "good"]
-        helps = DRAINS_S if began - self._queued <= _AT_ONCE_S else _HELPS_S
-        fails = now - began >= helps and len(still) > 1 and seen[-1].kind != "good"
-        if len(seen) >= clean and all(one.kind == "good" for one in seen[-clean:]):
-            self._raised = now
+        still_bad = [
+            attempt
+            for attempt in after_backlog
+            if timely_starts and attempt.begun > timely_starts[0] and attempt.kind != "good"
+        ]
+        trial_s = DRAINS_S if phase_start - self._last_queued <= _RELAPSE_S else _MUST_HELP_WITHIN_S
+        still_failing = now - phase_start >= trial_s and len(still_bad) > 1 and attempts[-1].kind != "good"
+        if len(attempts) >= needed_streak and all(attempt.kind == "good" for attempt in attempts[-needed_streak:]):
+            self._last_raise = now
             self._end_slow_phase(now)
-        elif fails or (now - began >= _HELPS_S and self._flat_latencies()):
-            self._excused_until = now + _EXCUSED_S
-            self._tolerated = {} if fails else self._flat_latencies()
-            self._away = {probe for probe in self._waits if probe not in self._slow_answers}
-            self._excused_late = 0.0 if self._tolerated else _share(drained, "late")
+        elif still_failing or (now - phase_start >= _MUST_HELP_WITHIN_S and self._flat_latencies()):
+            self._suspended_until = now + _SUSPENSION_S
+            self._tolerated_latency = {} if still_failing else self._flat_latencies()
+            self._down_probes = {probe for probe in self._polling_s if probe not in self._slow_phase_latencies}
+            self._tolerated_late_share = 0.0 if self._tolerated_latency else _share_rated(after_backlog, "late")
             self._end_slow_phase(now)
         else:
-            hangs = now - max([began, *answered]) >= _LOWEST_AFTER_S
-            self.cap = min(self._low, _LOWEST / self._usual) if hangs else self._low
+            hangs = now - max([phase_start, *timely_starts]) >= _MIN_RATE_AFTER_S
+            self.cap = min(self._slow_factor, _MIN_RATE / self._planned_rate) if hangs else self._slow_factor
 
     def _flat_latencies(self) -> dict[str, float]:
-        """By probe, where the target is as slow at the lowest rate as it was a moment ago, and late."""
-        latest = {probe: found[-_FLAT_OF:] for probe, found in self._slow_answers.items() if len(found) >= _FLAT_OF}
-        late = {probe: found for probe, found in latest.items() if min(found) > self._patience(probe, inf)}
-        return {probe: max(found) for probe, found in late.items() if _is_flat(found)}
+        """Return the highest recent latency of each probe that stays uniformly slow although the rate is low."""
+        highest: dict[str, float] = {}
+        for probe, latencies in self._slow_phase_latencies.items():
+            recent = latencies[-_FLAT_SAMPLES:]
+            if len(recent) == _FLAT_SAMPLES and min(recent) > self._late_threshold(probe, inf) and _is_flat(recent):
+                highest[probe] = max(recent)
+        return highest
 
     def _end_slow_phase(self, now: float) -> None:
+        """Switch from the temporary low rate to the cap that was chosen when the slow phase started."""
         self.slowed_at = self.raised_at = None
-        self._change(self._next, now)
+        self._set_cap(self._cap_after, now)
 
-    def _change(self, cap: float, now: float) -> None:
-        self.cap, self._since, self._seen = cap, now, []
+    def _set_cap(self, cap: float, now: float) -> None:
+        """Set the rate cap, and discard the observations that were made at the previous rate."""
+        self.cap, self._changed_at, self._rated = cap, now, []
         self._windows.clear()
 
-    def _note(self, begun: float, kind: Kind) -> None:
-        if begun >= self._since:
-            self._seen.append(_Seen(begun, kind))
+    def _record_rating(self, begun: float, kind: Kind) -> None:
+        """Record an attempt as good, late or failed, unless it started before the last change of rate."""
+        if begun >= self._changed_at:
+            self._rated.append(_RatedAttempt(begun, kind))
 
-    def _patience(self, probe: str, now: float) -> float:
-        tolerated = self._tolerated.get(probe, 0.0) if now < self._excused_until else 0.0
-        return max(late_after(self._best.get(probe, inf)) + self._waits[probe], _FLAT * tolerated + _SLACK_S)
+    def _late_threshold(self, probe: str, now: float) -> float:
+        """Return the seconds after which an attempt of this probe counts as late."""
+        tolerated = self._tolerated_latency.get(probe, 0.0) if now < self._suspended_until else 0.0
+        return max(
+            late_after(self._baseline.get(probe, inf)) + self._polling_s[probe], _FLAT_RATIO * tolerated + _SLACK_S
+        )
 
 
 def _is_flat(latencies: Sequence[float]) -> bool:
-    """Those of a queue that drains fall steadily, however little."""
+    """Return whether the latencies are similar and not falling. Even a slight fall means that a queue is draining."""
     falls = max(latencies[-_WINDOW:]) < min(latencies[:_WINDOW])
-    return max(latencies) <= _FLAT * min(latencies) and not falls
+    return max(latencies) <= _FLAT_RATIO * min(latencies) and not falls
 
 
-def _share(seen: Sequence[_Seen], kind: Kind) -> float:
-    return sum(one.kind == kind for one in seen) / max(1, len(seen))
+def _share_rated(attempts: Sequence[_RatedAttempt], kind: Kind) -> float:
+    """Return the fraction of the attempts that have this rating (good, late or failed)."""
+    return sum(attempt.kind == kind for attempt in attempts) / max(1, len(attempts))

@@ -20,151 +20,177 @@ from .result import Result
 C = TypeVar("C")
 T = TypeVar("T")
 
-_SPARE = 4  # idle connections; and threads beyond those that the steady attempts can occupy
-_IDLE_S = 5.0  # an unused connection answers no heartbeat, so it is closed long before a server would
-_OPEN_EVERY_S = 0.05  # between two connections that extra attempts open
-_GOODBYE_S = 1.0  # for closing a connection politely
+_SPARE = 4  # limit for idle connections, and for threads beyond those that steady attempts can occupy
+_IDLE_S = 5.0  # an idle connection sends no heartbeats, so close it long before the server would
+_OPEN_EVERY_S = 0.05  # minimum interval between new connections for extra attempts
+_DISCONNECT_TIMEOUT_S = 1.0
 
 
 class Threads:
-    """Daemon threads of one owner. Unlike an executor's they never queue, and never hold up the end of the process."""
+    """Runs each call in a new daemon thread. Unlike an executor, it never queues calls or delays process exit."""
 
     def __init__(self) -> None:
         self.busy = 0
 
     def start(self, call: Callable[[], T]) -> asyncio.Future[T]:
-        """Do not cancel the future: it ends when the thread does."""
+        """Run `call` in a new thread, and return a future for its result. Do not cancel the future."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[T] = loop.create_future()
 
-        def end(settle: Callable[[Any], None], value: object) -> None:
+        def complete_future(set_outcome: Callable[[Any], None], value: object) -> None:
             self.busy -= 1
-            settle(value)
-            future.exception()  # looked at: nobody may be waiting any more
+            set_outcome(value)
+            future.exception()  # prevents asyncio's "never retrieved" warning if the caller has timed out
 
-        def work() -> None:
-            told: tuple[Callable[[Any], None], object]
+        def run_in_thread() -> None:
+            outcome: tuple[Callable[[Any], None], object]
             try:
-                told = (future.set_result, call())
+                outcome = (future.set_result, call())
             except Exception as error:
-                told = (future.set_exception, RuntimeError(error) if isinstance(error, StopIteration) else error)
+                outcome = (future.set_exception, RuntimeError(error) if isinstance(error, StopIteration) else error)
             with contextlib.suppress(RuntimeError):  # the loop has ended
-                loop.call_soon_threadsafe(end, *told)
+                loop.call_soon_threadsafe(complete_future, *outcome)
 
-        threading.Thread(target=work, name="client", daemon=True).start()
+        threading.Thread(target=run_in_thread, name="client", daemon=True).start()
         self.busy += 1
         return future
 
 
 class BlockingProbe(LedgerProbe, Generic[C]):
-    """A writer or consumer whose client blocks. A subclass has `connect`, `send` and `disconnect`, which get threads.
+    """Base class for a writer or consumer with a blocking client. `connect`, `send` and `disconnect` run in threads.
 
-    An attempt that is not connected in time is `fail`, and is never sent later. One that is not answered in time is
-    `info`, and its socket is cut. When hanging calls hold all threads, attempts are left out: they count for nothing.
-    A connection serves one attempt at a time, and further ones while they are `ok`, unless the setting `keeps` is off.
+    If connecting times out, the outcome is `fail` (not applied), and the request is never sent later. If the response
+    times out, the outcome is `info` (possibly applied), and the socket is shut down. While hanging calls occupy all
+    threads, attempts are skipped and not counted. A connection serves one attempt at a time, and is reused after a
+    success unless the setting `keeps` is off.
     """
 
-    errors: ClassVar[tuple[type[Exception], ...]] = ()  # the client's, beside OSError; any other is a defect
+    errors: ClassVar[tuple[type[Exception], ...]] = ()  # what the client raises besides OSError; all else is a bug
 
     def __init__(self, spec: Mapping[str, Any], within: float, *, at_once: int = 0) -> None:
-        """`at_once`: the most attempts under way, such as 1 for a consumer; 0: as many as can hang within the time."""
+        """Take the probe's settings, and the default timeout of an attempt in seconds.
+
+        `at_once` limits the concurrent attempts, such as 1 for a consumer. With 0, the limit is as many as can start
+        within one timeout.
+        """
         super().__init__(spec, within)
-        self._most = at_once or math.ceil(self.rate * self.within) + _SPARE
-        self._keeps = bool(spec.get("keeps", True))
-        self._threads, self._goodbyes, self._under_way = Threads(), Threads(), 0
+        self._max_in_flight = at_once or math.ceil(self.rate * self.within) + _SPARE
+        self._reuses_connections = bool(spec.get("keeps", True))
+        self._threads, self._disconnect_threads, self._in_flight = Threads(), Threads(), 0
         self._idle: list[tuple[float, C]] = []
-        self._opened = -math.inf
+        self._last_connect = -math.inf
         self._errors: tuple[type[Exception], ...] = (OSError, *self.errors)
 
     @abstractmethod
     def connect(self) -> C:
-        """A new connection, under the client's own timeouts of `self.within`. It must not write."""
+        """Open a new connection, with the client's timeouts set to `self.within`. It must not write any data."""
 
     @abstractmethod
     def send(self, connection: C, seq: int) -> Result:
-        """One attempt. Return `fail` for a certain refusal; one of `errors` that is raised makes it `info`."""
+        """Send request number `seq`. Return the outcome `fail` only if the server has certainly rejected it.
+
+        Raising one of `errors` gives the outcome `info`: the request may have been applied.
+        """
 
     @abstractmethod
     def disconnect(self, connection: C) -> None:
-        """Closes it, also after its socket was cut. Errors are ignored."""
+        """Close the connection, whose socket may already be shut down. Errors are ignored."""
 
     def socket_of(self, connection: C) -> socket.socket | None:
-        """The socket to cut when `send` is late. Needed unless the client's own timeouts end every call."""
+        """Return the socket to shut down if `send` times out. Override this unless the client always times
+        out itself.
+        """
         del connection
         return None
 
     async def attempt(self, seq: int) -> Result:
-        if max(self._threads.busy, self._under_way) >= self._most or self._goodbyes.busy >= self._most + _SPARE:
+        """Send request number `seq` in a thread, or skip it if too many earlier calls are still hanging."""
+        if (
+            max(self._threads.busy, self._in_flight) >= self._max_in_flight
+            or self._disconnect_threads.busy >= self._max_in_flight + _SPARE
+        ):
             return Result("unsent")
-        self._under_way += 1
+        self._in_flight += 1
         try:
-            return await self._attempt(seq, time.monotonic() + self.within)
+            return await self._connect_and_send(seq, time.monotonic() + self.within)
         finally:
-            self._under_way -= 1
+            self._in_flight -= 1
 
     async def extra(self, seq: int) -> Result:
-        """Sparingly: a server that is slow would get more and more connections."""
-        if self._under_way >= _SPARE or (not self._idle and time.monotonic() < self._opened + _OPEN_EVERY_S):
+        """Make an attempt on top of the steady rate, or skip it if that would pile up connections on a slow server."""
+        if self._in_flight >= _SPARE or (not self._idle and time.monotonic() < self._last_connect + _OPEN_EVERY_S):
             return Result("unsent")
         return await self.attempt(seq)
 
     def close(self) -> None:
-        self._keeps = False
-        self._drop_idle(math.inf)
+        """Close the idle connections, and stop reusing those that are still busy."""
+        self._reuses_connections = False
+        self._close_idle(math.inf)
 
-    async def _attempt(self, seq: int, end: float) -> Result:
-        self._drop_idle(time.monotonic() - _IDLE_S)
+    async def _connect_and_send(self, seq: int, deadline: float) -> Result:
+        """Send request number `seq` on an idle or new connection, and keep that connection if it succeeds."""
+        self._close_idle(time.monotonic() - _IDLE_S)
         try:
-            connection = self._idle.pop()[1] if self._idle else await self._connect(end)
+            connection = self._idle.pop()[1] if self._idle else await self._connect(deadline)
         except self._errors as error:
-            return Result("fail", f"not connected: {_words(error)}")
+            return Result("fail", f"not connected: {_describe_error(error)}")
         sent, result = time.monotonic(), None
         sending = self._threads.start(lambda: self.send(connection, seq))
         try:
-            result = await asyncio.wait_for(asyncio.shield(sending), end - sent)
+            result = await asyncio.wait_for(asyncio.shield(sending), deadline - sent)
         except self._errors as error:
-            result = Result("info", _words(error))
+            result = Result("info", _describe_error(error))
         finally:
             if not sending.done():
-                self._cut(connection)
-                sending.add_done_callback(lambda _: self._drop(connection))
-            elif result and result.outcome == "ok" and self._keeps and len(self._idle) < _SPARE:
+                self._shut_down_socket(connection)
+                sending.add_done_callback(lambda _: self._close_in_background(connection))
+            elif result and result.outcome == "ok" and self._reuses_connections and len(self._idle) < _SPARE:
                 self._idle.append((time.monotonic(), connection))
             else:
-                self._drop(connection)
-        if result.outcome != "ok":  # the others lead to the same server: each would fail once more after it is back
-            self._drop_idle(sent)
+                self._close_in_background(connection)
+        if result.outcome != "ok":  # idle connections go to the same server, and would each fail after it recovers
+            self._close_idle(sent)
         return replace(result, sent=result.sent or sent)
 
-    async def _connect(self, end: float) -> C:
-        self._opened = time.monotonic()
+    async def _connect(self, deadline: float) -> C:
+        """Open a connection in a thread. If it opens only after the deadline, close it again."""
+        self._last_connect = time.monotonic()
         opening = self._threads.start(self.connect)
         try:
-            return await asyncio.wait_for(asyncio.shield(opening), end - self._opened)
+            return await asyncio.wait_for(asyncio.shield(opening), deadline - self._last_connect)
         except BaseException:
-            opening.add_done_callback(lambda late: None if late.exception() else self._drop(late.result()))
+            opening.add_done_callback(
+                lambda late: None if late.exception() else self._close_in_background(late.result())
+            )
             raise
 
-    def _drop_idle(self, before: float) -> None:
+    def _close_idle(self, before: float) -> None:
+        """Close the connections that became idle at or before this time."""
         while self._idle and self._idle[0][0] <= before:
-            self._drop(self._idle.pop(0)[1])
+            self._close_in_background(self._idle.pop(0)[1])
 
-    def _drop(self, connection: C) -> None:
+    def _close_in_background(self, connection: C) -> None:
+        """Disconnect in a thread, and shut down the socket if that hangs."""
         try:
             loop = asyncio.get_running_loop()
         except RuntimeError:  # closed after the loop has ended
-            self._cut(connection)
+            self._shut_down_socket(connection)
             return
-        cutting = loop.call_later(_GOODBYE_S, self._cut, connection)
-        self._goodbyes.start(lambda: self.disconnect(connection)).add_done_callback(lambda _: cutting.cancel())
+        shutdown_timer = loop.call_later(_DISCONNECT_TIMEOUT_S, self._shut_down_socket, connection)
+        self._disconnect_threads.start(lambda: self.disconnect(connection)).add_done_callback(
+            lambda _: shutdown_timer.cancel()
+        )
 
-    def _cut(self, connection: C) -> None:
-        """Wakes the thread that waits on it. Closing would not, and TLS has a `shutdown` that is not thread-safe."""
-        with contextlib.suppress(OSError, AttributeError):  # the client has let go of it already
-            if line := self.socket_of(connection):
-                socket.socket.shutdown(line, socket.SHUT_RDWR)
+    def _shut_down_socket(self, connection: C) -> None:
+        """Shut down the connection's socket, to wake the thread that is blocked on it.
+
+        `close` would not wake it. The plain socket's method is used because `SSLSocket.shutdown` is not thread-safe.
+        """
+        with contextlib.suppress(OSError, AttributeError):  # the client has already released the socket
+            if sock := self.socket_of(connection):
+                socket.socket.shutdown(sock, socket.SHUT_RDWR)
 
 
-def _words(error: Exception) -> str:
-    """Some clients' errors have no text."""
+def _describe_error(error: Exception) -> str:
+    """Return the error's message, or its `repr` if the client gave it none."""
     return words_of(error) if isinstance(error, OSError) else str(error) or repr(error)

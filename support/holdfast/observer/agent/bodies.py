@@ -12,96 +12,107 @@ from .incoming import BadHttp
 from .reading import ASK_FOR_LESS, MIB
 
 LONGEST_BODY = 32 * MIB  # bytes, also when decompressed
-CROWDED = f"too many large answers came at once for the observer's memory; {ASK_FOR_LESS}, or lower `most_per_second`"
-_SMALL = 128 * 1024  # bytes of a body that never waits
-_SHARED = 16 * MIB  # bytes of all larger ones but the oldest, which may grow to the limit
-_SENT = 12 * MIB  # bytes of the requests that wait for their response; each is held three times
+CROWDED = f"too many large responses at once for the observer's memory; {ASK_FOR_LESS}, or lower `most_per_second`"
+_SMALL_BODY_BYTES = 128 * 1024  # a body up to this size never waits for memory
+_SHARED_BUDGET_BYTES = 16 * MIB  # for all larger bodies except the oldest, which may grow to the size limit
+_MAX_UPLOAD_BYTES = 12 * MIB  # for all requests in flight; each is in memory three times
 _MOST_WAITING = 64  # each has a full buffer
-_LOOK_S = 0.01
-_PIECE = 64 * 1024  # bytes that are decompressed at once
-_GZIP = b"\x1f\x8b"
-_KNOWN = ("gzip", "x-gzip", "deflate")
-_UNKNOWN = ("br", "zstd", "compress", "x-compress", "dcb", "dcz")  # browsers ignore any other word, such as UTF-8
+_POLL_S = 0.01
+_CHUNK_BYTES = 64 * 1024  # bytes that are decompressed at once
+_GZIP_MAGIC = b"\x1f\x8b"
+_SUPPORTED = ("gzip", "x-gzip", "deflate")
+_UNSUPPORTED = ("br", "zstd", "compress", "x-compress", "dcb", "dcz")  # browsers ignore any other word, such as UTF-8
 
-_large: dict[Body, int] = {}  # the bytes of those that are being collected, the oldest first
-_requests: dict[Body, int] = {}  # the bytes of their requests
+_large_bodies: dict[Body, int] = {}  # bytes received so far, oldest body first
+_requests: dict[Body, int] = {}  # the size of each large request in flight
 
 
 class NoRoom(Exception):
-    """A body that the observer cannot hold. That says nothing about the server; the text has the remedy."""
+    """A body does not fit into the observer's memory. This is not the server's fault; the message has the fix."""
 
 
 class Body:
-    """One that is being collected, inside `with`. A large one waits while others take the room."""
+    """A buffer for one response body, used as a context manager. Large bodies share a memory budget."""
 
-    def __init__(self, request: int) -> None:
-        self._request = request
+    def __init__(self, request_bytes: int) -> None:
+        self._request_bytes = request_bytes
         self.waited = self._waiting = False
         self.content = io.BytesIO()  # hands out its bytes without a copy
 
     def __enter__(self) -> Body:
-        """Raises NoRoom if its request, which has not been sent, is one large one too many."""
-        if self._request > _PIECE // 2:
-            if _requests and sum(_requests.values()) + self._request > _SENT:
-                raise NoRoom("too many uploads wait for theirs; upload a smaller file, or lower `most_per_second`")
-            _requests[self] = self._request
+        """Reserve memory for the request before it is sent. Raises `NoRoom` if too many uploads are in flight."""
+        if self._request_bytes > _CHUNK_BYTES // 2:
+            if _requests and sum(_requests.values()) + self._request_bytes > _MAX_UPLOAD_BYTES:
+                raise NoRoom("too many uploads are in flight; upload a smaller file, or lower `most_per_second`")
+            _requests[self] = self._request_bytes
         return self
 
     def __exit__(self, *_: object) -> None:
-        _large.pop(self, None)
+        _large_bodies.pop(self, None)
         _requests.pop(self, None)
 
     def expect(self, length: int) -> None:
-        """Raises NoRoom if it may not grow to so many bytes."""
+        """Raise `NoRoom` if a body of `length` bytes would exceed the size limit."""
         if length > LONGEST_BODY:
             raise NoRoom(f"it has more than {LONGEST_BODY / MIB:g} MiB; {ASK_FOR_LESS}")
 
-    async def add(self, piece: bytes) -> None:
-        """Raises NoRoom."""
-        self.expect(length := self.content.tell() + len(piece))
-        if length > _SMALL:
-            _large[self] = _large.get(self, 0) + len(piece)
-            while (bodies := list(_large.items()))[0][0] is not self and sum(n for _, n in bodies[1:]) > _SHARED:
-                if not self._waiting and sum(one._waiting for one, _ in bodies) >= _MOST_WAITING:
+    async def add(self, chunk: bytes) -> None:
+        """Append a chunk, waiting while other bodies use up the memory budget. Raises `NoRoom` if it cannot fit."""
+        length = self.content.tell() + len(chunk)
+        self.expect(length)
+        if length > _SMALL_BODY_BYTES:
+            _large_bodies[self] = _large_bodies.get(self, 0) + len(chunk)
+            while True:
+                bodies = list(_large_bodies.items())
+                is_oldest = bodies[0][0] is self
+                if is_oldest or sum(size for _, size in bodies[1:]) <= _SHARED_BUDGET_BYTES:
+                    break
+                if not self._waiting and sum(body._waiting for body, _ in bodies) >= _MOST_WAITING:
                     raise NoRoom(CROWDED)
                 self.waited = self._waiting = True
-                await asyncio.sleep(_LOOK_S)
+                await asyncio.sleep(_POLL_S)
             self._waiting = False
-        self.content.write(piece)
+        self.content.write(chunk)
 
     async def decompress(self, encodings: str) -> str:
-        """Undoes gzip and deflate, with a limit that httpx's decoders lack. Returns the encoding that is left.
+        """Decode gzip and deflate in place, with a size limit that httpx's decoders lack.
 
-        Raises BadHttp and NoRoom.
+        Return the unsupported encoding that remains, such as "br", or an empty string. Raises `BadHttp` and `NoRoom`.
         """
-        undone = ""
-        for name in reversed([one.strip() for one in encodings.lower().split(",")]):
-            packed = self.content.getvalue()
-            if packed and name in _UNKNOWN:
+        previous = ""
+        for name in reversed([encoding.strip() for encoding in encodings.lower().split(",")]):
+            compressed = self.content.getvalue()
+            if compressed and name in _UNSUPPORTED:
                 return name
-            if packed and name in _KNOWN and (name != undone or packed.startswith(_GZIP)):  # else a repeated header
-                await self._inflate(packed, undone := name)
+            is_repeated_header = name == previous and not compressed.startswith(_GZIP_MAGIC)
+            if compressed and name in _SUPPORTED and not is_repeated_header:
+                previous = name
+                await self._inflate(compressed, name)
         return ""
 
-    async def _inflate(self, packed: bytes, name: str) -> None:
+    async def _inflate(self, compressed: bytes, name: str) -> None:
+        """Replace the content with the decompressed data. Raises `BadHttp` if it is not valid in the
+        encoding `name`.
+        """
         for window in (32 + zlib.MAX_WBITS, -zlib.MAX_WBITS):  # with a gzip or zlib header; and bare, as some send it
             self.content = io.BytesIO()
             with contextlib.suppress(zlib.error):
-                for piece in _inflated(packed, window):
-                    await self.add(piece)
+                for chunk in _decompress_chunks(compressed, window):
+                    await self.add(chunk)
                     await asyncio.sleep(0)  # or other requests would time out meanwhile
                 return
-        raise BadHttp(f"a body that is not the {name} that its header announces")
+        raise BadHttp(f"the body is not the {name} that its Content-Encoding header declares")
 
 
-def _inflated(packed: bytes, window: int) -> Iterator[bytes]:
-    """Of every member: a gzip stream may have several. Raises zlib.error."""
-    source = io.BytesIO(packed)
-    while not source.tell() or packed.startswith(_GZIP, source.tell()):
+def _decompress_chunks(compressed: bytes, window: int) -> Iterator[bytes]:
+    """Yield the decompressed data in chunks, including all members of a gzip stream. Raises `zlib.error`."""
+    source = io.BytesIO(compressed)
+    while not source.tell() or compressed.startswith(_GZIP_MAGIC, source.tell()):
         stream = zlib.decompressobj(window)
         while not stream.eof:
-            given = stream.unconsumed_tail or source.read(_PIECE)
-            yield (piece := stream.decompress(given, _PIECE))
-            if not (given or piece or stream.eof):
-                raise zlib.error("it is incomplete")
+            pending = stream.unconsumed_tail or source.read(_CHUNK_BYTES)
+            chunk = stream.decompress(pending, _CHUNK_BYTES)
+            yield chunk
+            if not (pending or chunk or stream.eof):
+                raise zlib.error("the compressed stream is truncated")
         source.seek(-len(stream.unused_data), io.SEEK_CUR)

@@ -14,20 +14,26 @@ from .tls import calling
 Answer = dict[str, Any]
 
 
-async def shown(question: Mapping[str, Any], within: float) -> Answer:
-    """`times` handshakes with `host` and `port` under `name`, since each instance behind it may have its own.
+async def shown(query: Mapping[str, Any], within: float) -> Answer:
+    """Fetch and verify the TLS certificates at the query's `host` and `port`, for the server name `name`.
 
-    `seen` has each different outcome: `chain` in PEM, the server's own first; `distrust`, OpenSSL's reason and `code`;
-    or `error` and `failure`, with `connected` telling whether it came after the TCP connection.
+    The handshake is repeated `times` times, because each pod behind the address may have its own certificate. The
+    result's `seen` lists the distinct outcomes. Each has `chain` (PEM, leaf first), plus OpenSSL's reason in `distrust`
+    and `code` if verification failed. A failed handshake has `error`, `failure` and `connected` (whether TCP worked).
     """
-    context = await asyncio.to_thread(_verifying, str(question["authorities"]))  # takes long enough to delay probes
-    place = str(question["host"]), int(question["port"]), str(question["name"])
-    found = await asyncio.gather(*(_one(place, context, within) for _ in range(int(question.get("times", 1)))))
-    return {"seen": [one for number, one in enumerate(found) if one not in found[:number]]}
+    context = await asyncio.to_thread(
+        _verifying_context, str(query["authorities"])
+    )  # takes long enough to delay probes
+    server = str(query["host"]), int(query["port"]), str(query["name"])
+    outcomes = await asyncio.gather(
+        *(_fetch_and_verify_chain(server, context, within) for _ in range(int(query.get("times", 1))))
+    )
+    return {"seen": [outcome for index, outcome in enumerate(outcomes) if outcome not in outcomes[:index]]}
 
 
 @lru_cache(4)  # a run has a handful of websites
-def _verifying(authorities: str) -> ssl.SSLContext:
+def _verifying_context(authorities: str) -> ssl.SSLContext:
+    """Return a TLS client context that trusts only these CA certificates (PEM)."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.load_verify_locations(cadata=authorities)
     context.hostname_checks_common_name = False  # browsers look at subjectAltName only
@@ -35,28 +41,32 @@ def _verifying(authorities: str) -> ssl.SSLContext:
     return context
 
 
-async def _one(place: tuple[str, int, str], context: ssl.SSLContext, within: float) -> Answer:
-    end = asyncio.get_running_loop().time() + within
+async def _fetch_and_verify_chain(server: tuple[str, int, str], context: ssl.SSLContext, within: float) -> Answer:
+    """Return the certificate chain of `server` (host, port, SNI name), with the reason if it is not trusted."""
+    deadline = asyncio.get_running_loop().time() + within
     try:
-        return await _handshake(place, context, end)
-    except ssl.SSLCertVerificationError as error:  # which has ended the handshake before anything could be read
-        return {"distrust": error.verify_message, "code": error.verify_code} | await _handshake(place, calling({}), end)
+        return await _handshake(server, context, deadline)
+    except ssl.SSLCertVerificationError as error:  # the handshake was aborted, so fetch the chain unverified
+        return {"distrust": error.verify_message, "code": error.verify_code} | await _handshake(
+            server, calling({}), deadline
+        )
 
 
-async def _handshake(place: tuple[str, int, str], context: ssl.SSLContext, end: float) -> Answer:
-    host, port, name = place
+async def _handshake(server: tuple[str, int, str], context: ssl.SSLContext, deadline: float) -> Answer:
+    """Do one TLS handshake, and return the chain or the network error. Verification errors are raised."""
+    host, port, name = server
     writer = None
     try:
-        async with asyncio.timeout_at(end):
+        async with asyncio.timeout_at(deadline):
             _, writer = await asyncio.open_connection(host, port)
             await writer.start_tls(context, server_hostname=name)
-        line = writer.get_extra_info("ssl_object")._sslobj  # the chains are public from Python 3.13 on only
-        chain = line.get_verified_chain() if context.check_hostname else line.get_unverified_chain()
-        return {"chain": [one.public_bytes() for one in chain]}
+        tls_socket = writer.get_extra_info("ssl_object")._sslobj  # the chains are public from Python 3.13 on only
+        chain = tls_socket.get_verified_chain() if context.check_hostname else tls_socket.get_unverified_chain()
+        return {"chain": [certificate.public_bytes() for certificate in chain]}
     except ssl.SSLCertVerificationError:
         raise
     except TimeoutError:
-        return {"error": "time is over", "failure": NetworkFailure.DROPPED, "connected": False}
+        return {"error": "timed out", "failure": NetworkFailure.DROPPED, "connected": False}
     except OSError as error:
         text, connected = str(error) or "the connection was closed", writer is not None
         return {"error": text, "failure": failure_of(error, connected=connected), "connected": connected}

@@ -12,55 +12,66 @@ from typing import Any
 from . import tls
 from .incoming import BadHttp, read_body, read_head
 
-_LONGEST_S = 120.0  # longest lifetime, in case the run forgets it
-_ANY_PORT = 9  # of a datagram that is never sent
+_MAX_LIFETIME_S = 120.0  # longest lifetime, in case the run forgets it
+_ANY_PORT = 9  # only for a route lookup: nothing is sent to it
 _decoys: dict[int, _Decoy] = {}
 
 
 class _Decoy:
-    def __init__(self, answer: bytes) -> None:
-        self._answer = answer
+    """Records the TLS handshakes and HTTP requests that reach one decoy port."""
+
+    def __init__(self, response_body: bytes) -> None:
+        self._response_body = response_body
         self.greetings = 0  # TLS ClientHellos, whether or not the handshake succeeded
         self.requests: list[dict[str, Any]] = []
 
-    def greeted(self, *_: object) -> None:
+    def count_client_hello(self, *_: object) -> None:
         self.greetings += 1
 
-    async def talk(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def handle_connection(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Record one request, even an incomplete one, and respond with status 200."""
         with contextlib.suppress(OSError, EOFError, BadHttp, ValueError, asyncio.LimitOverrunError):
             if first := await reader.read(1):  # a single byte counts, also if no request comes of it
-                self.requests.append(heard := {"line": first.decode("latin-1"), "headers": {}, "body": ""})
+                request: dict[str, Any] = {"line": first.decode("latin-1"), "headers": {}, "body": ""}
+                self.requests.append(request)
                 rest, headers = await read_head(reader)
                 body = await read_body(reader, headers)
-                heard |= {"line": f"{heard['line']}{rest}", "headers": headers, "body": body.decode(errors="replace")}
-                head = f"HTTP/1.1 200 OK\r\ncontent-length: {len(self._answer)}\r\nconnection: close\r\n\r\n"
-                writer.write(head.encode() + self._answer)
+                request |= {
+                    "line": f"{request['line']}{rest}",
+                    "headers": headers,
+                    "body": body.decode(errors="replace"),
+                }
+                head = f"HTTP/1.1 200 OK\r\ncontent-length: {len(self._response_body)}\r\nconnection: close\r\n\r\n"
+                writer.write(head.encode() + self._response_body)
                 await writer.drain()
         writer.close()
 
 
-async def listen(question: Mapping[str, Any], _within: float) -> dict[str, Any]:
-    """Listens for `seconds` on the address that routes to the host `towards`; returns address and port."""
-    decoy = _Decoy(json.dumps(question.get("json")).encode())
-    context = tls.serving(question["tls"]) if question.get("tls") else None
+async def listen(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
+    """Start a decoy server for the query's `seconds`, and return its address and port.
+
+    It listens on the local address that has a route to the host `towards`.
+    """
+    decoy = _Decoy(json.dumps(query.get("json")).encode())
+    context = tls.serving(query["tls"]) if query.get("tls") else None
     if context:
-        context.sni_callback = decoy.greeted
-    with socket.socket(type=socket.SOCK_DGRAM) as way:
-        way.connect((str(question["towards"]), _ANY_PORT))
-        address = way.getsockname()[0]
-    server = await asyncio.start_server(decoy.talk, address, 0, ssl=context)
+        context.sni_callback = decoy.count_client_hello
+    with socket.socket(type=socket.SOCK_DGRAM) as route_socket:
+        route_socket.connect((str(query["towards"]), _ANY_PORT))
+        address = route_socket.getsockname()[0]
+    server = await asyncio.start_server(decoy.handle_connection, address, 0, ssl=context)
     port = server.sockets[0].getsockname()[1]
     _decoys[port] = decoy
 
-    def end() -> None:
+    def stop_decoy() -> None:
         server.close()
         del _decoys[port]
 
-    asyncio.get_running_loop().call_later(min(float(question["seconds"]), _LONGEST_S), end)
+    asyncio.get_running_loop().call_later(min(float(query["seconds"]), _MAX_LIFETIME_S), stop_decoy)
     return {"address": address, "port": port}
 
 
-async def heard(question: Mapping[str, Any], _within: float) -> dict[str, Any]:
-    """What the decoy at `port` has received. Raises KeyError after it has expired."""
-    decoy = _decoys[int(question["port"])]
+async def heard(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
+    """Return what the decoy server at the query's `port` has received. Raises KeyError after it has expired."""
+    decoy = _decoys[int(query["port"])]
     return {"greetings": decoy.greetings, "requests": decoy.requests}

@@ -14,67 +14,76 @@ from typing import Any
 from . import TOKEN_HEADER
 from .incoming import BadHttp, read_body, read_head
 
-_READ_WITHIN_S = 30.0  # seconds for a request to arrive: a piece of the bundle may come over a slow line
-_PIECE = 64 * 1024  # bytes
+_READ_WITHIN_S = 30.0  # generous, because a chunk of the bundle may arrive over a slow link
+_CHUNK_BYTES = 64 * 1024
 Served = tuple[int, str, bytes]  # status, content type, body
 
 
 class Endpoint(ABC):
-    """Without the token every request gets 401, but for the kubelet's GET /ready, which tells nothing."""
+    """An HTTP server that responds with 401 without the token, except to the kubelet's GET /ready, which is empty."""
 
     def __init__(self, token: str) -> None:
         self._token = token.encode()
 
     @abstractmethod
     async def answer(self, request: str, body: bytes) -> Served:
-        """Answers a request that has shown the token. `request` is its method and target, such as "GET /clock"."""
+        """Handle an authenticated request. `request` is its method and target, such as "GET /clock"."""
 
     async def serve(self, host: str, port: int) -> asyncio.Server:
-        return await asyncio.start_server(self._connection, host, port, limit=64 * 1024)  # bytes of one line
+        """Start listening for HTTP requests, and return the server."""
+        return await asyncio.start_server(self._handle_connection, host, port, limit=64 * 1024)  # bytes of one line
 
-    async def _connection(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _handle_connection(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Read one request, send its response, and close the connection."""
         with contextlib.suppress(OSError, EOFError, TimeoutError):  # the client has disconnected
             async with timeout(_READ_WITHIN_S):
-                request = await self._request(reader)
-            status, content, body = request if len(request) == 3 else await self.answer(*request)
-            head = f"HTTP/1.1 {status} -\r\ncontent-type: {content}\r\ncontent-length: {len(body)}\r\nconnection: close"
-            writer.write(head.encode() + b"\r\n\r\n" + body[:_PIECE])
-            for start in range(_PIECE, len(body), _PIECE):  # the transport would keep a copy of all that waits
+                request = await self._read_request(reader)
+            status, content_type, body = request if len(request) == 3 else await self.answer(*request)
+            head = (
+                f"HTTP/1.1 {status} -\r\ncontent-type: {content_type}\r\n"
+                f"content-length: {len(body)}\r\nconnection: close"
+            )
+            writer.write(head.encode() + b"\r\n\r\n" + body[:_CHUNK_BYTES])
+            for start in range(
+                _CHUNK_BYTES, len(body), _CHUNK_BYTES
+            ):  # the transport would keep a copy of all that waits
                 await writer.drain()
-                writer.write(body[start : start + _PIECE])
+                writer.write(body[start : start + _CHUNK_BYTES])
             await writer.drain()
         with contextlib.suppress(OSError):
             writer.close()
             await writer.wait_closed()
 
-    async def _request(self, reader: asyncio.StreamReader) -> tuple[str, bytes] | Served:
+    async def _read_request(self, reader: asyncio.StreamReader) -> tuple[str, bytes] | Served:
+        """Return ("METHOD target", body), or a complete response for a readiness check or a rejected request."""
         try:
-            first, headers = await read_head(reader)
-            method, target, _ = first.split(" ", 2)
+            request_line, headers = await read_head(reader)
+            method, target, _ = request_line.split(" ", 2)
             if (method, target) == ("GET", "/ready"):
                 return as_json(200, {})
             if not hmac.compare_digest(headers.get(TOKEN_HEADER, "").encode(), self._token):
-                await _discard(reader, int(headers.get("content-length", 0)))
+                await _discard_body(reader, int(headers.get("content-length", 0)))
                 return as_json(401, {"error": "the token is missing or wrong"})
             return f"{method} {target}", await read_body(reader, headers)
         except (BadHttp, ValueError) as error:
             return as_json(400, {"error": str(error)})
 
 
-async def _discard(reader: asyncio.StreamReader, length: int) -> None:
-    """Closing a connection with unread bytes would reset it before the answer arrives."""
-    while length > 0 and (piece := await reader.read(min(length, _PIECE))):
-        length -= len(piece)
+async def _discard_body(reader: asyncio.StreamReader, length: int) -> None:
+    """Read and drop `length` bytes. Closing with unread data would reset the connection and lose the response."""
+    while length > 0 and (chunk := await reader.read(min(length, _CHUNK_BYTES))):
+        length -= len(chunk)
 
 
 def json_object(body: bytes) -> Mapping[str, Any]:
-    """Parses the body of a request. Raises ValueError."""
+    """Parse a request body as a JSON object. Raises ValueError."""
     parsed = json.loads(body or b"{}")
     if not isinstance(parsed, dict):
-        raise ValueError("the body is no JSON object")
+        raise ValueError("the request body is not a JSON object")
     return parsed
 
 
 def as_json(status: int, body: Mapping[str, Any]) -> Served:
+    """Return a JSON response as (status, content type, body)."""
     # Decimals, timestamps and UUIDs from a database are sent as text.
     return status, "application/json", json.dumps(body, default=str).encode()

@@ -1,4 +1,4 @@
-"""Why a request got no response, for the program to decide by. The text of an error is for people."""
+"""Classifies and describes network errors. Code should branch on `NetworkFailure`, not on an error's text."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from enum import StrEnum
 
 _NO_ROUTE = {errno.ENETUNREACH, errno.EHOSTUNREACH}
 
-_CONNECT_CALL = re.compile(r"\[Errno (\d+)\] Connect call failed \('([^']*)', (\d+)[^)]*\)")  # asyncio's words
+_CONNECT_CALL = re.compile(r"\[Errno (\d+)\] Connect call failed \('([^']*)', (\d+)[^)]*\)")  # asyncio's message
 
 
 class NetworkFailure(StrEnum):
-    """The field `failure` of the agent's answers; it is empty where there is a response."""
+    """Why a request got no usable response. The agent reports it in the field `failure`, which is otherwise empty."""
 
     UNRESOLVED = "unresolved"  # DNS does not know the name
     DROPPED = "dropped"  # no connection: the packets got no reply, or have no route
@@ -23,11 +23,11 @@ class NetworkFailure(StrEnum):
     UNTRUSTED = "untrusted"  # the server's certificate failed verification
     CUT = "cut"  # the peer reset or closed the connection
     UNANSWERED = "unanswered"  # connected, but no valid response came in time
-    UNREADABLE = "unreadable"  # one came, but the observer cannot hold or decode it; the server is not to blame
+    UNREADABLE = "unreadable"  # the observer cannot hold or decode the response; the server is not to blame
 
 
 def failure_of(error: BaseException, *, connected: bool) -> NetworkFailure:
-    """Classifies the exception that has ended a request."""
+    """Classify the exception that ended a request."""
     if isinstance(error, ConnectionResetError | EOFError):
         return NetworkFailure.CUT
     if connected:
@@ -36,11 +36,9 @@ def failure_of(error: BaseException, *, connected: bool) -> NetworkFailure:
         return NetworkFailure.UNRESOLVED
     if isinstance(error, ssl.SSLCertVerificationError):
         return NetworkFailure.UNTRUSTED
-    return (
-        NetworkFailure.DROPPED
-        if isinstance(error, TimeoutError) or _numbers(error) <= _NO_ROUTE
-        else NetworkFailure.REFUSED
-    )
+    if isinstance(error, TimeoutError) or _errnos(error) <= _NO_ROUTE:
+        return NetworkFailure.DROPPED
+    return NetworkFailure.REFUSED
 
 
 def is_own_timeout(error: BaseException) -> bool:
@@ -49,12 +47,16 @@ def is_own_timeout(error: BaseException) -> bool:
 
 
 def words_of(error: BaseException) -> str:
-    """The text of a network error, with what the errno of a failed connect means."""
-    text = _CONNECT_CALL.sub(lambda at: f"[Errno {at[1]}] {os.strerror(int(at[1]))} at {at[2]}:{at[3]}", str(error))
-    return text or ("time is over" if isinstance(error, TimeoutError) else "the line was cut")
+    """Return a non-empty message for a network error, with the errno of a failed connect spelled out."""
+    text = _CONNECT_CALL.sub(
+        lambda match: f"[Errno {match[1]}] {os.strerror(int(match[1]))} at {match[2]}:{match[3]}", str(error)
+    )
+    # `holdfast.checks.web.causes` matches "line was cut" in the journal's errors.
+    return text or ("timed out" if isinstance(error, TimeoutError) else "the line was cut")
 
 
-def _numbers(error: BaseException) -> set[int | None]:
-    """The errno for each address of the host. Where there are several, asyncio keeps them only in its message."""
-    number = getattr(error, "errno", None)
-    return {number} if number else {*map(int, re.findall(r"\[Errno (\d+)\]", str(error)))} or {None}
+def _errnos(error: BaseException) -> set[int | None]:
+    """Return the errno for each address that was tried, or `{None}`. asyncio reports several only in its message."""
+    if number := getattr(error, "errno", None):
+        return {number}
+    return {int(digits) for digits in re.findall(r"\[Errno (\d+)\]", str(error))} or {None}

@@ -16,7 +16,7 @@ from .failure import failure_of, words_of
 from .web import Reply
 
 _PREFIX = 5  # bytes before each message: whether it is compressed, and its length
-_PIECE = 64 * 1024  # bytes that are read at once
+_CHUNK_BYTES = 64 * 1024  # bytes that are read at once
 # Each code by its number, with the HTTP status that stands for it (google.rpc.Code).
 _CODES = (
     ("OK", 200),
@@ -40,9 +40,9 @@ _CODES = (
 
 
 async def call(url: str, metadata: Mapping[str, str], message: bytes, within: float) -> Reply:
-    """One call; the path of the URL names the method. Never raises for what the network or the other side does.
+    """Call the gRPC method in the URL's path. Network and server errors are returned, not raised.
 
-    The reply has the message as its body, or an error as JSON, and all metadata that came back as headers.
+    The reply's body is the response message, or an error as JSON. Its headers are the response metadata.
     """
     parts = urlsplit(url)
     sent = False
@@ -50,12 +50,12 @@ async def call(url: str, metadata: Mapping[str, str], message: bytes, within: fl
         async with asyncio.timeout(within):
             reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
             try:
-                line = H2Connection(H2Configuration(header_encoding="utf-8"))
-                line.initiate_connection()
-                _ask(line, parts.netloc, parts.path, metadata, message, within)
-                writer.write(line.data_to_send())
+                connection = H2Connection(H2Configuration(header_encoding="utf-8"))
+                connection.initiate_connection()
+                _queue_request(connection, parts.netloc, parts.path, metadata, message, within)
+                writer.write(connection.data_to_send())
                 sent = True
-                return _reply(*await _answer(line, reader, writer))
+                return _to_http_reply(*await _read_response(connection, reader, writer))
             finally:
                 writer.transport.abort()
     except (OSError, EOFError, ProtocolError, TimeoutError) as error:
@@ -63,41 +63,47 @@ async def call(url: str, metadata: Mapping[str, str], message: bytes, within: fl
         return Reply(0, sent=sent, error=text, failure=failure_of(error, connected=sent))
 
 
-def _ask(line: H2Connection, host: str, path: str, metadata: Mapping[str, str], message: bytes, within: float) -> None:
+def _queue_request(
+    connection: H2Connection, host: str, path: str, metadata: Mapping[str, str], message: bytes, within: float
+) -> None:
+    """Put the headers and message of a gRPC call into the HTTP/2 connection's send buffer."""
     head = {":method": "POST", ":scheme": "http", ":authority": host, ":path": path, "te": "trailers"}
     head |= {"content-type": "application/grpc", "grpc-timeout": f"{within * 1000:.0f}m"}  # milliseconds
     head |= {name.lower(): value for name, value in metadata.items() if name.lower() != "host"}
-    line.send_headers(1, list(head.items()))
-    line.send_data(1, b"\0" + len(message).to_bytes(_PREFIX - 1) + message, end_stream=True)
+    connection.send_headers(1, list(head.items()))
+    connection.send_data(1, b"\0" + len(message).to_bytes(_PREFIX - 1) + message, end_stream=True)
 
 
-async def _answer(
-    line: H2Connection, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+async def _read_response(
+    connection: H2Connection, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
 ) -> tuple[dict[str, str], bytes]:
-    """All metadata, and the message. Raises EOFError if the connection closes early."""
-    told: dict[str, str] = {}
+    """Return the metadata and message of the gRPC response. Raises EOFError if the connection closes early."""
+    metadata: dict[str, str] = {}
     body = b""
-    while piece := await reader.read(_PIECE):
-        for event in line.receive_data(piece):
+    while chunk := await reader.read(_CHUNK_BYTES):
+        for event in connection.receive_data(chunk):
             if isinstance(event, ResponseReceived | TrailersReceived):
-                told |= {str(name): str(value) for name, value in event.headers or ()}
+                metadata |= {str(name): str(value) for name, value in event.headers or ()}
             elif isinstance(event, DataReceived):
                 body += event.data or b""
-                line.acknowledge_received_data(event.flow_controlled_length or 0, 1)
+                connection.acknowledge_received_data(event.flow_controlled_length or 0, 1)
             elif isinstance(event, StreamEnded):
-                return told, body[_PREFIX:]
+                return metadata, body[_PREFIX:]
             elif isinstance(event, StreamReset | ConnectionTerminated):
-                raise EOFError(f"the call was broken off ({event.error_code})")
-        writer.write(line.data_to_send())
+                raise EOFError(f"the server aborted the gRPC call (HTTP/2 error {event.error_code})")
+        writer.write(connection.data_to_send())
     raise EOFError("the line was cut")
 
 
-def _reply(told: Mapping[str, str], message: bytes) -> Reply:
-    number = told.get("grpc-status", "")
+def _to_http_reply(metadata: Mapping[str, str], message: bytes) -> Reply:
+    """Convert a gRPC response to a reply with the equivalent HTTP status, or status 0 if it is not valid gRPC."""
+    number = metadata.get("grpc-status", "")
     if not number.isdigit() or int(number) >= len(_CODES):
-        return Reply(0, told, error=f"no gRPC answer: {told.get(':status')} {told.get('content-type')}")
+        return Reply(
+            0, metadata, error=f"not a gRPC response: {metadata.get(':status')} {metadata.get('content-type')}"
+        )
     code, status = _CODES[int(number)]
     if status != 200:
-        error = {"code": code, "message": unquote(told.get("grpc-message", ""))}
+        error = {"code": code, "message": unquote(metadata.get("grpc-message", ""))}
         message = json.dumps({"error": error}).encode()
-    return Reply(status, told, message)
+    return Reply(status, metadata, message)

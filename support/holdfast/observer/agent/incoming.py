@@ -1,4 +1,4 @@
-"""Reads the HTTP requests that come to the agent. It needs no package, since packages arrive by such a request."""
+"""Reads HTTP requests to the agent. It uses only the standard library, because packages arrive by such a request."""
 
 from __future__ import annotations
 
@@ -13,43 +13,43 @@ class BadHttp(Exception):
 
 
 async def read_head(reader: asyncio.StreamReader) -> tuple[str, dict[str, str]]:
-    """First line and headers of a request, names in lower case. Raises BadHttp, EOFError, OSError."""
+    """Return the request line and the headers, with lower-case names. Raises `BadHttp`, EOFError or OSError."""
     try:
         raw = await reader.readuntil(b"\r\n\r\n")
     except asyncio.IncompleteReadError as error:
         raise EOFError("the line was cut") from error
-    first, *lines = raw.decode("latin-1").rstrip("\r\n").split("\r\n")
+    request_line, *lines = raw.decode("latin-1").rstrip("\r\n").split("\r\n")
     headers: dict[str, str] = {}
     for line in lines:
         name, colon, value = line.partition(":")
         if not colon:
-            raise BadHttp(f"a header without a colon: {line[:80]}")
+            raise BadHttp(f"a request header has no colon: {line[:80]}")
         headers[name.strip().lower()] = value.strip()
-    return first, headers
+    return request_line, headers
 
 
 async def read_body(reader: asyncio.StreamReader, headers: Mapping[str, str]) -> bytes:
-    """The body that the headers announce, else an empty one."""
+    """Read a request body, by Content-Length or chunked encoding. With neither header, the body is empty."""
     try:
         if "chunked" in headers.get("transfer-encoding", "").lower():
-            return await _chunks(reader)
+            return await _read_chunked_body(reader)
         if "content-length" in headers:
             length = int(headers["content-length"])
             if not 0 <= length <= LONGEST_BODY:
-                raise BadHttp(f"a body of {length} bytes")
+                raise BadHttp(f"Content-Length is {length}, but must be from 0 to {LONGEST_BODY}")
             return await reader.readexactly(length)
         return b""
     except asyncio.IncompleteReadError as error:
-        raise EOFError("the line was cut in the middle of the request") from error
+        raise EOFError("the client closed the connection in the middle of the request") from error
 
 
-async def _chunks(reader: asyncio.StreamReader) -> bytes:
-    whole = bytearray()
+async def _read_chunked_body(reader: asyncio.StreamReader) -> bytes:
+    body = bytearray()
     while True:
         size = int((await reader.readuntil(b"\r\n")).split(b";")[0], 16)
-        piece = await reader.readexactly(size + 2)  # with the line end behind it
+        chunk = await reader.readexactly(size + 2)  # with the line end behind it
         if not size:
-            return bytes(whole)
-        whole += piece[:-2]
-        if len(whole) > LONGEST_BODY:
-            raise BadHttp("a body without end")
+            return bytes(body)
+        body += chunk[:-2]
+        if len(body) > LONGEST_BODY:
+            raise BadHttp(f"the chunked request body exceeds {LONGEST_BODY} bytes")

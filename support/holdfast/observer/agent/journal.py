@@ -9,13 +9,13 @@ from pathlib import Path
 from queue import SimpleQueue
 from typing import Any
 
-_PIECE = 1024 * 1024  # bytes of lines in one answer; the suite asks again for the rest
-_BATCH_S = 0.02  # a thread that wakes for each line takes the interpreter from the attempts
+_CHUNK_BYTES = 1024 * 1024  # per response; the client requests the rest afterwards
+_BATCH_S = 0.02  # waking for each line would take the GIL away from the attempts
 _TIME_DIGITS = 6  # microseconds
 
 
 class JournalFile:
-    """The lines of one run, in the order in which they were given. Reading is by byte, so no line is kept in memory."""
+    """Appends the events of one run to a file, in order. Readers use byte offsets, so nothing stays in memory."""
 
     def __init__(self, path: Path) -> None:
         self._file = path.open("ab")
@@ -24,18 +24,20 @@ class JournalFile:
         self._writer.start()
 
     def write(self, event: str, **fields: Any) -> None:
-        """Queues one line."""
-        rounded = {name: _rounded(value) for name, value in fields.items()}
+        """Queue one event, to be written as a line of JSON."""
+        rounded = {name: _round_if_float(value) for name, value in fields.items()}
         self._lines.put(json.dumps({"event": event, **rounded}, separators=(",", ":")).encode() + b"\n")
 
     def close(self) -> None:
+        """Make the writer thread close the file after the queued lines, without waiting for it."""
         self._lines.put(None)
 
     def settle(self, within: float) -> None:
-        """After `close`: waits at most `within` seconds for the queue to be flushed."""
+        """Wait up to `within` seconds for the queued lines to be written. Call `close` first."""
         self._writer.join(within)
 
     def _write_all(self) -> None:
+        """Write queued lines to the file until `close` is called. This runs in the writer thread."""
         with self._file:
             while (line := self._lines.get()) is not None:
                 self._file.write(line)
@@ -45,17 +47,17 @@ class JournalFile:
 
 
 def read_lines(path: Path, start: int) -> bytes:
-    """Whole lines from byte `start` on, a limited piece of them."""
+    """Return up to 1 MiB of complete lines, from byte offset `start`."""
     with path.open("rb") as file:
         file.seek(start)
-        piece = file.read(_PIECE)
-    return piece[: piece.rfind(b"\n") + 1]
+        chunk = file.read(_CHUNK_BYTES)
+    return chunk[: chunk.rfind(b"\n") + 1]
 
 
 def has_ended(path: Path) -> bool:
-    """Whether the last line says that the run is over."""
-    return b'"event":"end"' in path.read_bytes()[-_PIECE:]
+    """Return whether the journal file has the event that ends a run."""
+    return b'"event":"end"' in path.read_bytes()[-_CHUNK_BYTES:]
 
 
-def _rounded(value: Any) -> Any:
+def _round_if_float(value: Any) -> Any:
     return round(value, _TIME_DIGITS) if isinstance(value, float) else value

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 NO_ROOM = 507  # the status of the last write before a writer stops because its store is nearly full
 KEY_LIFE_S = 3600  # a key that a writer has stored expires after this
 _PREFIX = "lg"
-_DIGITS = 6  # of the sequence number; a run of hours at 50 per second stays below a million
-_CHECKSUM = 8  # hexadecimal digits: one altered row in four thousand million would go unnoticed
+_SEQ_DIGITS = 6  # of the sequence number; a run of hours at 50 per second stays below a million
+_CHECKSUM_DIGITS = 8  # hexadecimal digits: one altered row in four thousand million would go unnoticed
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,21 +22,22 @@ class Note:
     checksum: str
 
     def __str__(self) -> str:
-        return f"{_PREFIX}:{self.ledger}:{self.client}:{self.seq:0{_DIGITS}d}:{self.checksum}"
+        return f"{_PREFIX}:{self.ledger}:{self.client}:{self.seq:0{_SEQ_DIGITS}d}:{self.checksum}"
 
 
 def checksum(ledger: str, client: str, seq: int, *content: str) -> str:
-    """The checksum of one write, over its ID and content."""
-    whole = "\n".join((ledger, client, str(seq), *content))
-    return hashlib.sha256(whole.encode()).hexdigest()[:_CHECKSUM]
+    """Return the checksum of one test write, over its ID and content."""
+    text = "\n".join((ledger, client, str(seq), *content))
+    return hashlib.sha256(text.encode()).hexdigest()[:_CHECKSUM_DIGITS]
 
 
 def note(ledger: str, client: str, seq: int, *content: str) -> Note:
+    """Return the ledger ID for a client's write number `seq`, with a checksum that covers `content`."""
     return Note(ledger, client, seq, checksum(ledger, client, seq, *content))
 
 
 def read_note(text: str) -> Note | None:
-    """Parses a ledger ID; None if the text is not one."""
+    """Parse the ledger ID that was stored with a test write. Return None if the text is not such an ID."""
     parts = text.split(":")
     if len(parts) != 5 or parts[0] != _PREFIX or not parts[3].isdigit():  # prefix, ledger, client, number, checksum
         return None

@@ -1,4 +1,4 @@
-"""Finds secrets in a text, however it escapes them: both are decoded until no escape is left, and then compared."""
+"""Redacts secrets in text, however they are escaped. Both text and secret are unescaped before they are compared."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ MASK = "[redacted]"
 SHORTEST_BASE64 = 8  # characters that carry nothing but the secret; fewer would match ordinary words
 Span = tuple[int, int]
 
-_LAYERS = 4  # of escapes, as in JSON within a URL within HTML
-_BEGINNING, _PIECE = 8, 12  # characters from which the beginning of a secret, or any other part, gives it away
-_BLOCK = _PIECE // 2  # every such part contains a whole block
-_SHOWN, _SEARCHED = 300, 2000  # characters of an answer
-_REMEMBERED = 256  # secrets whose forms stay computed
+_MAX_LAYERS = 4  # of escapes, as in JSON within a URL within HTML
+_MIN_PREFIX, _MIN_FRAGMENT = 8, 12  # lengths from which a prefix of a secret, or any other part, is redacted
+_BLOCK = _MIN_FRAGMENT // 2  # every such fragment contains a whole block
+_EXCERPT_CHARS, _SEARCHED_CHARS = 300, 2000
+_CACHE_SIZE = 256
 _BYTE, _HEX = r"(?:%|\\+x)", "[0-9a-fA-F]"
 _ESCAPE = re.compile(
     r"(?=[%\\&+\s])(?:"
@@ -29,7 +29,8 @@ _ESCAPE = re.compile(
 )
 
 
-def _unescaped(escape: re.Match[str]) -> str:
+def _decode_escape(escape: re.Match[str]) -> str:
+    """Return the text that one percent, backslash or HTML escape stands for."""
     if escape["entity"]:
         return html.unescape(escape[0])
     if not (escape["bytes"] or escape["units"]):
@@ -41,56 +42,58 @@ def _unescaped(escape: re.Match[str]) -> str:
         return coded.decode("latin-1")
 
 
-def _layers(text: str) -> list[str]:
-    found = [text]
-    while len(found) <= _LAYERS and (decoded := _ESCAPE.sub(_unescaped, found[-1])) != found[-1]:
-        found.append(decoded)
-    return found
+def _decode_layers(text: str) -> list[str]:
+    """Return the text, followed by the result of each successive round of unescaping it."""
+    layers = [text]
+    while len(layers) <= _MAX_LAYERS and (decoded := _ESCAPE.sub(_decode_escape, layers[-1])) != layers[-1]:
+        layers.append(decoded)
+    return layers
 
 
 def plain(secret: str) -> str:
-    """Without backslashes, percent-encoding and HTML entities; any white space, and a plus, is one space."""
-    return _layers(secret)[-1].strip()
+    """Decode backslash, percent and HTML escapes, and turn each run of white space or plus signs into one space."""
+    return _decode_layers(secret)[-1].strip()
 
 
-def _in_source(text: str, spans: Iterable[Span]) -> list[Span]:
-    """Where these parts of the text that was decoded once stand in the text itself."""
+def _map_to_source(text: str, spans: Iterable[Span]) -> list[Span]:
+    """Convert spans in the text after one round of unescaping to the matching spans in the original `text`."""
     decoded, source = [0], [0]  # the end of each escape
     for escape in _ESCAPE.finditer(text):
-        decoded.append(decoded[-1] + escape.start() - source[-1] + len(_unescaped(escape)))
+        decoded.append(decoded[-1] + escape.start() - source[-1] + len(_decode_escape(escape)))
         source.append(escape.end())
 
-    def place(at: int) -> int:
-        before = bisect_right(decoded, at) - 1
-        return source[before] + at - decoded[before]
+    def source_offset(decoded_offset: int) -> int:
+        before = bisect_right(decoded, decoded_offset) - 1
+        return source[before] + decoded_offset - decoded[before]
 
-    return [(place(start), place(end)) for start, end in spans]
+    return [(source_offset(start), source_offset(end)) for start, end in spans]
 
 
 def masked(text: str, find: Callable[[str], Iterable[Span]]) -> str:
-    """With a mask for each part that `find` gives of the plain text."""
-    *outer, innermost = _layers(text)
+    """Return the text with secrets redacted. `find` receives the unescaped text, and returns the spans to hide."""
+    *outer, innermost = _decode_layers(text)
     if not (spans := list(find(innermost))):
         return text
     for layer in reversed(outer):
-        spans = _in_source(layer, spans)
-    parts, done = list[str](), 0
+        spans = _map_to_source(layer, spans)
+    parts, position = list[str](), 0
     for start, end in sorted(spans):
-        parts += [text[done:start], MASK] if start >= done else []
-        done = max(done, end)
-    return "".join([*parts, text[done:]])
+        if start >= position:
+            parts += [text[position:start], MASK]
+        position = max(position, end)
+    return "".join([*parts, text[position:]])
 
 
 def places(part: str, text: str) -> Iterator[Span]:
-    """Each occurrence."""
-    at = text.find(part) if part else -1
-    while at >= 0:
-        yield at, at + len(part)
-        at = text.find(part, at + len(part))
+    """Yield the (start, end) of each non-overlapping occurrence of `part` in `text`."""
+    start = text.find(part) if part else -1
+    while start >= 0:
+        yield start, start + len(part)
+        start = text.find(part, start + len(part))
 
 
 def base64_forms(secret: bytes) -> set[str]:
-    """The characters that the secret leaves in Base64, wherever in a longer text it starts."""
+    """Return the substrings that reveal the secret inside Base64 data, for each possible byte alignment."""
     forms: set[str] = set()
     for before in range(3):  # Base64 packs 3 bytes into 4 characters, so there are three alignments
         for encode in (base64.b64encode, base64.urlsafe_b64encode):
@@ -104,43 +107,47 @@ def base64_forms(secret: bytes) -> set[str]:
     return forms
 
 
-@lru_cache(_REMEMBERED)
-def _forms(secret: str) -> tuple[str, set[str]]:
-    """Plain, and in what a server makes of it as a whole: Base64, and UTF-8 that it has read as Latin-1."""
+@lru_cache(_CACHE_SIZE)
+def _secret_forms(secret: str) -> tuple[str, set[str]]:
+    """Return the unescaped secret, and the encodings in which a server may echo it: Base64, and Latin-1 mojibake."""
     coded = secret.encode(errors="replace")
     return plain(secret), set(map(plain, {*base64_forms(coded), coded.decode("latin-1")}))
 
 
-def _alike(one: str, other: str) -> int:
-    """The length of their common beginning."""
-    pairs = enumerate(zip(one, other, strict=False))
-    return next((at for at, (left, right) in pairs if left != right), min(len(one), len(other)))
+def _common_prefix_length(first: str, second: str) -> int:
+    pairs = enumerate(zip(first, second, strict=False))
+    return next((index for index, (left, right) in pairs if left != right), min(len(first), len(second)))
 
 
-def _pieces(secret: str, text: str, starts: Iterable[int]) -> Iterator[Span]:
-    found = dict[int, int]()  # where a piece ends, by its offset from the secret
+def _find_fragments(secret: str, text: str, starts: Iterable[int]) -> Iterator[Span]:
+    """Yield the spans of `text` that match a long enough part of the secret.
+
+    The search looks for short blocks at the secret's offsets `starts`, and extends each hit in both directions.
+    """
+    match_ends = dict[int, int]()  # where a piece ends, by its offset from the secret
     for start in starts:
-        for at, _ in places(secret[start : start + _BLOCK], text):
-            if found.get(at - start, 0) > at:
+        for hit, _ in places(secret[start : start + _BLOCK], text):
+            if match_ends.get(hit - start, 0) > hit:
                 continue
-            before = _alike(secret[:start][::-1], text[:at][::-1])
-            length = before + _alike(secret[start:], text[at:])
-            found[at - start] = at - before + length
-            if length >= min(len(secret), _BEGINNING if before == start else _PIECE):
-                yield at - before, at - before + length
+            before = _common_prefix_length(secret[:start][::-1], text[:hit][::-1])
+            length = before + _common_prefix_length(secret[start:], text[hit:])
+            match_ends[hit - start] = hit - before + length
+            if length >= min(len(secret), _MIN_PREFIX if before == start else _MIN_FRAGMENT):
+                yield hit - before, hit - before + length
 
 
 def excerpt(text: str, secrets: Iterable[str]) -> str:
-    """The beginning of an answer without these secrets, and without what the server has left of one that it cut."""
+    """Return the first 300 characters of a response with these secrets redacted, even if they are truncated."""
     hidden = set(secrets)
 
-    def find(text: str) -> Iterator[Span]:
-        for whole, others in map(_forms, hidden):
-            yield from _pieces(whole, text, range(0, max(1, len(whole) - _BLOCK + 1), _BLOCK))
-            yield from (span for form in others for span in _pieces(form, text, [0]))
+    def find_secret_spans(text: str) -> Iterator[Span]:
+        for unescaped, encodings in map(_secret_forms, hidden):
+            yield from _find_fragments(unescaped, text, range(0, max(1, len(unescaped) - _BLOCK + 1), _BLOCK))
+            for encoded in encodings:
+                yield from _find_fragments(encoded, text, [0])
 
-    text = text[:_SEARCHED]
-    for secret in sorted((one for one in hidden if one and one in text), key=len, reverse=True):
-        if _forms(secret)[0] not in plain(text):  # its neighbours make an escape of its first or last character
+    text = text[:_SEARCHED_CHARS]
+    for secret in sorted((candidate for candidate in hidden if candidate and candidate in text), key=len, reverse=True):
+        if _secret_forms(secret)[0] not in plain(text):  # its neighbours make an escape of its first or last character
             text = text.replace(secret, MASK)
-    return masked(text, find)[:_SHOWN]
+    return masked(text, find_secret_spans)[:_EXCERPT_CHARS]

@@ -1,8 +1,8 @@
-"""How fast a run goes: as a factor of the rates of its plan, found from the answers.
+"""Adapts a run's request rate to the responses. A "factor" is a multiple of the planned rate.
 
-The steady attempts of a plan never wait for an answer. Above a factor of 1, extra attempts come between them, and these
-give way: they thin out when latency rises, or when many of them are in flight. HTTP 429 and `backoff` lower the steady
-rate, too.
+Steady attempts follow the plan's schedule and never wait for a response. Above a factor of 1, extra attempts are sent
+between them. Their rate drops when latency rises or many are in flight. HTTP 429 and `Backoff` also lower the steady
+rate. In "dense" mode, used during a fault, extra attempts continue despite failures, to time the outage precisely.
 """
 
 from __future__ import annotations
@@ -15,19 +15,19 @@ from statistics import median
 from .ramp import PEAK_SHARE, STEADY_SHARE, Ramp
 
 SLOWEST = 5.0  # attempts per second to which HTTP 429 lowers the rate; slower traffic gets more time
-UNEVEN = 0.75  # of an even pause, by which an uneven one is longer or shorter at most
+UNEVEN = 0.75  # maximum jitter, as a share of the mean interval
 FEWEST_CONNECTIONS_FOR_EXTRAS = 10  # extra writes keep several connections open
-_STAGE_S, _STAGE_ANSWERS = 0.25, 5  # of both, before the factor changes again
-_FOR_A_MEDIAN = 3  # answers
-_STRAIN, _NOISE_S = 2.0, 0.003  # a median latency of more than twice the best one, plus this, is strain
-_DENSE_STRAIN, _DENSE_NOISE_S = 4.0, 0.02  # the same during a fault, which makes any answer somewhat slower
-_TIMED_OUT_S = 0.9  # a failure that took longer has met silence, which tells nothing of strain
+_STAGE_S, _STAGE_RESPONSES = 0.25, 5  # both are needed before the factor changes again
+_MIN_SAMPLES = 3  # for a median latency
+_OVERLOAD_RATIO, _NOISE_S = 2.0, 0.003  # overload: the median latency exceeds the best by this ratio, plus noise
+_DENSE_OVERLOAD_RATIO, _DENSE_NOISE_S = 4.0, 0.02  # more tolerant, because a fault slows every response
+_TIMED_OUT_S = 0.9  # a slower failure is a timeout, which says nothing about overload
 _UP, _DOWN = 2.0, 0.6
-_UNTHROTTLED_S = 10.0  # without a 429, until the rate is raised by a step; twice as long each time that this meets one
-_IN_FLIGHT, _HEADROOM = 4, 3  # extra attempts at once: so many, or this multiple of what the best latency needs
-_HANGING_S = 0.012  # between dense attempts while others hang: the end of that outage must be met, too
+_UNTHROTTLED_S = 10.0  # time without a 429 until the rate is raised; it doubles whenever a raise causes a new 429
+_IN_FLIGHT, _HEADROOM = 4, 3  # concurrent extra attempts: this many, or this multiple of what the best latency needs
+_HANGING_S = 0.012  # interval of dense attempts while others hang, to catch the end of the outage
 
-Series = tuple[str, bool]  # probe, and whether its extra attempts: they may be cheaper than the steady ones
+Series = tuple[str, bool]  # (probe, is extra): extra attempts may be cheaper, so their latency is tracked separately
 
 
 def pause_at(rate: float, spread: float) -> float:
@@ -36,105 +36,121 @@ def pause_at(rate: float, spread: float) -> float:
 
 
 class Pace:
-    """The factor of one run. `usual`: the attempts per second of all its probes together."""
+    """Controls the rate of one run, as a multiple of `planned_rate`: the attempts per second of all its probes."""
 
-    def __init__(self, usual: float) -> None:
-        self._usual = usual
+    def __init__(self, planned_rate: float) -> None:
+        self._planned_rate = planned_rate
         self.dense = False  # whether the factor is held, however many attempts a fault makes fail
         self.cap = inf  # set by `Backoff`
         self.concurrency = inf  # requests that the target serves in parallel, if the ramp has met its limit
         self._requested = 0.0  # attempts per second, by the last call of `allow`
-        self._factor = self._proven = self._most = 1.0
+        self._factor = self._proven = self._max_factor = 1.0
         self._ceiling = inf  # set by the ramp or by an error under extra attempts, for the rest of the run
-        self._allowed = inf  # set by a 429
+        self._throttle_limit = inf  # set by a 429
         self._raise_at, self._raise_s, self._raised = inf, _UNTHROTTLED_S, False
-        self._since = -inf  # attempts that were planned earlier met another factor
-        self._best: dict[Series, float] = {}
-        self._seen: dict[Series, list[float]] = defaultdict(list)
+        self._changed_at = -inf  # attempts that were planned earlier ran at another rate
+        self._best_latency: dict[Series, float] = {}
+        self._latencies: dict[Series, list[float]] = defaultdict(list)
 
     @property
     def steady(self) -> float:
-        """The factor of the steady attempts; below 1 while the target is spared."""
+        """The share of the planned rate at which steady attempts are sent. It is below 1 after backoff or HTTP 429."""
         return min(self.unslowed, self.cap)
 
     @property
     def unslowed(self) -> float:
-        """The same, but for `cap`."""
-        return min(1.0, self._allowed)
+        """The share of the planned rate that HTTP 429 throttling allows, ignoring the backoff cap."""
+        return min(1.0, self._throttle_limit)
 
     @property
     def extra(self) -> float:
-        """The factor of the extra attempts; 0: there are none."""
+        """The rate of attempts on top of the steady ones, as a multiple of the planned rate; 0 if there are none."""
         if self.dense and self.concurrency < inf:  # a slow target has nothing to spare during a fault
             return 0.0
-        return max(0.0, min(self._factor, self._ceiling, self._allowed, self.cap) - 1)
+        return max(0.0, min(self._factor, self._ceiling, self._throttle_limit, self.cap) - 1)
 
-    def allow(self, most: float, now: float, *, dense: bool) -> None:
-        """Goes up to `most` attempts per second, from the best pace so far. `dense`: never beyond that."""
-        self._requested = most
-        self._most, self.dense = max(1.0, most / self._usual), dense
-        self._change(self._proven, now)
+    def allow(self, max_rate: float, now: float, *, dense: bool) -> None:
+        """Let the total rate rise to `max_rate` per second, starting from the highest rate that has worked so far.
+
+        With `dense`, hold that proven rate even if attempts fail, and do not exceed it.
+        """
+        self._requested = max_rate
+        self._max_factor, self.dense = max(1.0, max_rate / self._planned_rate), dense
+        self._set_factor(self._proven, now)
 
     def start_after(self, ramp: Ramp, now: float) -> None:
         """Start from the rate that the ramp has found, and stay within the capacity that it has measured."""
         self._proven, self._ceiling = 1.0, inf  # no extra attempt has been made yet
         if ramp.factor < 1:
-            self._usual *= ramp.factor
-            self._allowed /= ramp.factor
+            self._planned_rate *= ramp.factor
+            self._throttle_limit /= ramp.factor
             self._ceiling, self.concurrency = PEAK_SHARE / STEADY_SHARE, ramp.concurrency
         self.allow(self._requested, now, dense=self.dense)
 
-    def has_room(self, probe: str, rate: float, in_flight: int, quiet: float) -> bool:
-        """Whether a probe with this planned rate may begin an extra attempt, `quiet` seconds after its last one."""
-        usual = ceil(_HEADROOM * rate * self.extra * self._best.get((probe, True), 0.0))
-        return in_flight < max(_IN_FLIGHT, usual) or (self.dense and quiet >= _HANGING_S)
+    def has_room(self, probe: str, rate: float, in_flight: int, seconds_since_last: float) -> bool:
+        """Return whether the concurrency limit lets this probe, whose planned rate is `rate`, start an
+        extra attempt.
+        """
+        expected_in_flight = ceil(_HEADROOM * rate * self.extra * self._best_latency.get((probe, True), 0.0))
+        return in_flight < max(_IN_FLIGHT, expected_in_flight) or (self.dense and seconds_since_last >= _HANGING_S)
 
     def throttled(self, planned: float, now: float) -> None:
-        """An attempt was answered with 429."""
-        if planned >= self._since:
-            self._allowed = max(min(1.0, SLOWEST / self._usual), _DOWN * (self.steady + self.extra))
-            self._raise_s, self._raised = self._raise_s * (_UP if self._raised else 1), False
-            self._change(self._factor, now)
+        """Lower the rate after HTTP 429 for the attempt that was scheduled at the time `planned`."""
+        if planned >= self._changed_at:
+            self._throttle_limit = max(min(1.0, SLOWEST / self._planned_rate), _DOWN * (self.steady + self.extra))
+            if self._raised:
+                self._raise_s *= _UP
+            self._raised = False
+            self._set_factor(self._factor, now)
         self._raise_at = now + self._raise_s
 
     def tick(self, now: float) -> bool:
-        """Whether the rate was raised, since the 429s have ceased."""
+        """Raise a throttled rate by one step if there was no recent HTTP 429. Return whether it was raised."""
         if now < self._raise_at:
             return False
-        self._allowed, self._raised = self._allowed / _DOWN, True
-        self._raise_at = now + _UNTHROTTLED_S if self._allowed < max(self._most, self._proven) else inf
+        self._throttle_limit, self._raised = self._throttle_limit / _DOWN, True
+        self._raise_at = now + _UNTHROTTLED_S if self._throttle_limit < max(self._max_factor, self._proven) else inf
         return True
 
     def failed(self, series: Series, planned: float, now: float) -> None:
-        """Without a fault, the extra attempts may be why: some rate limiters answer 503."""
+        """Record a failed attempt. Outside a fault, reduce the extra attempts, since some rate limiters return 503."""
         if self.dense:
             if now - planned < _TIMED_OUT_S:
                 self.served(series, planned, now)
-        elif planned >= self._since and self.extra:
+        elif planned >= self._changed_at and self.extra:
             self._ceiling = max(1.0, (1 + self.extra) / _UP)
-            self._change(self._factor, now)
+            self._set_factor(self._factor, now)
 
     def served(self, series: Series, planned: float, now: float) -> None:
-        """An attempt was answered. Its latency counts from the planned moment, so a late observer is strain, too."""
-        if planned < self._since:
+        """Record a response's latency, and raise or lower the rate once there are enough samples.
+
+        Latency counts from the scheduled time `planned`, so an observer that falls behind also lowers the rate.
+        """
+        if planned < self._changed_at:
             return
-        self._seen[series].append(now - planned)
-        medians = {one: median(seen) for one, seen in self._seen.items() if len(seen) >= _FOR_A_MEDIAN}
-        if now - self._since < _STAGE_S or sum(len(self._seen[one]) for one in medians) < _STAGE_ANSWERS:
+        self._latencies[series].append(now - planned)
+        medians = {key: median(samples) for key, samples in self._latencies.items() if len(samples) >= _MIN_SAMPLES}
+        if now - self._changed_at < _STAGE_S or sum(len(self._latencies[key]) for key in medians) < _STAGE_RESPONSES:
             return
         if self.dense:
-            known = ((latency, self._best.get(one, inf)) for one, latency in medians.items())
-            strained = any(latency > _DENSE_STRAIN * best + _DENSE_NOISE_S for latency, best in known)
-            self._change(_DOWN * self._factor if strained else min(self._proven, _UP * self._factor), now)
+            comparisons = ((latency, self._best_latency.get(key, inf)) for key, latency in medians.items())
+            overloaded = any(latency > _DENSE_OVERLOAD_RATIO * best + _DENSE_NOISE_S for latency, best in comparisons)
+            self._set_factor(_DOWN * self._factor if overloaded else min(self._proven, _UP * self._factor), now)
             return
         for (probe, extra), latency in medians.items():
-            self._best[probe, extra] = min(latency, *(self._best.get((probe, one), inf) for one in (False, extra)))
-        if any(latency > _STRAIN * self._best[one] + _NOISE_S for one, latency in medians.items()):
-            self._change(_DOWN * self._factor, now)
+            self._best_latency[probe, extra] = min(
+                latency, *(self._best_latency.get((probe, is_extra), inf) for is_extra in (False, extra))
+            )
+        if any(latency > _OVERLOAD_RATIO * self._best_latency[key] + _NOISE_S for key, latency in medians.items()):
+            self._set_factor(_DOWN * self._factor, now)
         else:
             self._proven = max(self._proven, 1 + self.extra)
-            self._change(_UP * self._factor, now)
+            self._set_factor(_UP * self._factor, now)
 
-    def _change(self, factor: float, now: float) -> None:
-        self._factor, self._since = max(1.0, min(factor, self._most, self._ceiling, self._allowed)), now
-        self._seen.clear()
+    def _set_factor(self, factor: float, now: float) -> None:
+        """Set the rate multiplier, clamped to all limits, and start collecting latencies afresh."""
+        self._factor, self._changed_at = (
+            max(1.0, min(factor, self._max_factor, self._ceiling, self._throttle_limit)),
+            now,
+        )
+        self._latencies.clear()

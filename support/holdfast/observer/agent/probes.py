@@ -1,4 +1,6 @@
-"""The probes: what one attempt does, and what it calls ok, fail and info. No probe repeats anything."""
+"""The built-in probes. Each sends one attempt without retries, and classifies it as ok, fail or info
+(indeterminate).
+"""
 
 from __future__ import annotations
 
@@ -20,49 +22,57 @@ _MOST_IN_FLIGHT = 1200  # rate x deadline of one probe: so many attempts may han
 
 
 class Probe(Protocol):
-    """One kind of attempt at one rate."""
+    """Sends one kind of request at a fixed rate. Each request is an attempt, numbered by `seq`."""
 
     name: str
     rate: float  # attempts per second
     within: float  # seconds that one attempt may take
 
     async def prepare(self) -> None:
-        """What must be there before the first attempt is planned. Raises OSError or TimeoutError."""
+        """Set up whatever the first attempt needs. Raises OSError or TimeoutError."""
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """What is written into the journal before the attempt."""
+        """Return the fields to write to the journal before attempt number `seq` is sent."""
 
     async def attempt(self, seq: int) -> Result:
-        """One attempt; raises only for defects of the agent itself."""
+        """Send request number `seq`, and return its result. An exception means a bug in the agent."""
 
     async def extra(self, seq: int) -> Result:
-        """The same between the steady attempts, in the cheapest way that tells as much."""
+        """Make an attempt on top of the steady rate, in the cheapest way that still shows whether the target works."""
 
     def close(self) -> None:
-        """Lets go of what was kept between attempts."""
+        """Release the resources that are kept between attempts, such as connections."""
 
 
 class _Base(ABC):
+    """The base class of all probes: validates the rate and timeout, and provides default methods."""
+
     def __init__(self, spec: Mapping[str, Any], within: float) -> None:
         self.name = str(spec["name"])
         self.rate = float(spec["rate"])
         self.within = float(spec.get("within") or within)
         self.names = RecentNames()
         if not 0 < self.rate <= _HIGHEST_RATE or self.rate * self.within > _MOST_IN_FLIGHT:
-            raise ValueError(f"{self.name}: {self.rate:g} per second for {self.within:g} s each is more than allowed")
+            raise ValueError(
+                f"{self.name}: {self.rate:g} requests per second with a timeout of {self.within:g} s is out of range; "
+                f"a probe may send up to {_HIGHEST_RATE:g} per second, with up to {_MOST_IN_FLIGHT} in flight"
+            )
 
     async def prepare(self) -> None:
-        return None
+        """Set up whatever the first attempt needs; by default, nothing."""
+        return
 
     def intent(self, seq: int) -> Mapping[str, Any]:
+        """Return the fields to write to the journal before attempt number `seq` is sent; by default, none."""
         del seq  # only probes that write have something to announce
         return {}
 
     @abstractmethod
     async def attempt(self, seq: int) -> Result:
-        """Makes one attempt, without a retry, and ends within `within` seconds. It must not block the event loop."""
+        """Make one attempt, without a retry, and finish within `within` seconds. It must not block the event loop."""
 
     async def extra(self, seq: int) -> Result:
+        """Make an attempt on top of the steady rate. Override this if there is a cheaper way than `attempt`."""
         return await self.attempt(seq)
 
     def close(self) -> None:
@@ -70,34 +80,38 @@ class _Base(ABC):
 
 
 class HttpProbe(_Base):
-    """A request with an expected status, and what must be there beside it. Reading: no answer is a failure."""
+    """Sends a read-only HTTP request, and checks status, headers and body. No response counts as a failure."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, 5.0)  # seconds; what reads only is answered at once or not at all
+        super().__init__(spec, 5.0)  # seconds; a read returns quickly or not at all
         self._urls: list[str] = list(spec["urls"])
         self._method = str(spec.get("method", "GET"))
         self._headers: dict[str, str] = dict(spec.get("headers", {}))
         self._body = None if spec.get("json") is None else json.dumps(spec["json"]).encode()
-        self._statuses: list[int] = list(spec.get("expect_status", [200]))
-        self._fields: dict[str, str] = dict(spec.get("expect_fields", {}))
-        self._told: dict[str, str] = dict(spec.get("expect_headers", {}))
-        self._words = str(spec.get("expect_words", ""))
+        self._expected_statuses: list[int] = list(spec.get("expect_status", [200]))
+        self._expected_fields: dict[str, str] = dict(spec.get("expect_fields", {}))
+        self._expected_headers: dict[str, str] = dict(spec.get("expect_headers", {}))
+        self._expected_text = str(spec.get("expect_words", ""))
         self._sending_s = float(spec.get("sending_s", 0.0))
         self._connect_s = float(spec.get("connect_s") or CONNECT_S)
-        self._tls, self._kept = spec.get("tls"), deque[Line]() if spec.get("kept") else None
+        self._tls = spec.get("tls")
+        self._pool = deque[Line]() if spec.get("kept") else None
         if self._body is not None:
             self._headers |= {"content-type": "application/json"}
 
     async def attempt(self, seq: int) -> Result:
-        return await self._ask(seq, self._sending_s, str)
+        """Send HTTP request number `seq`, and check the response."""
+        return await self._request_and_check(seq, self._sending_s, str)
 
     async def extra(self, seq: int) -> Result:
-        return await self._ask(seq, 0.0, self.names.address)
+        """Send a request on top of the steady rate, with cached DNS and without simulating a slow client."""
+        return await self._request_and_check(seq, 0.0, self.names.address)
 
-    async def _ask(self, seq: int, sending_s: float, address: Callable[[str], str]) -> Result:
+    async def _request_and_check(self, seq: int, sending_s: float, address: Callable[[str], str]) -> Result:
+        """Request the next URL, and check the response. `sending_s` delays the last byte; `address` resolves hosts."""
         url = self._urls[seq % len(self._urls)]
-        asked = f"{self.name}-{seq:08d}"
-        headers = self._headers | {"x-request-id": asked}
+        request_id = f"{self.name}-{seq:08d}"
+        headers = self._headers | {"x-request-id": request_id}
         reply = await exchange(
             url,
             self._method,
@@ -107,113 +121,141 @@ class HttpProbe(_Base):
             self._connect_s,
             sending_s=sending_s,
             tls=self._tls,
-            kept=self._kept,
+            kept=self._pool,
             address=address,
         )
         instance = reply.headers.get("x-served-by", "")
-        if reply.status in self._statuses and (self._words or self._fields):
-            reply = unread(why) if (why := reading.obstacle(reply, as_json=bool(self._fields))) else reply
+        checks_body = reply.status in self._expected_statuses and (self._expected_text or self._expected_fields)
+        if checks_body and (reason := reading.obstacle(reply, as_json=bool(self._expected_fields))):
+            reply = unread(reason)
         if reply.failure == NetworkFailure.UNREADABLE:
             return Result("info", reply.error, unreadable=True)
-        if reply.status not in self._statuses:
-            return Result("fail", reply.error or _short(reply, asked), reply.status, instance=instance)
-        if not reading.has(reply, self._words):
-            return Result("fail", f'a page without "{self._words}"', reply.status, instance=instance)
-        told = reply.json() if self._fields else {}
-        wrong = [name for name, value in self._told.items() if reply.headers.get(name) != value]
-        wrong += [place for place, value in self._fields.items() if str(_at(told, place)) != value]
+        if reply.status not in self._expected_statuses:
+            return Result("fail", reply.error or _error_excerpt(reply, request_id), reply.status, instance=instance)
+        if not reading.has(reply, self._expected_text):
+            return Result("fail", f'a page without "{self._expected_text}"', reply.status, instance=instance)
+        document = reply.json() if self._expected_fields else {}
+        wrong = [name for name, value in self._expected_headers.items() if reply.headers.get(name) != value]
+        wrong += [path for path, value in self._expected_fields.items() if str(_value_at(document, path)) != value]
         if wrong:
-            return Result("fail", f"another {', '.join(wrong)} than asked for", reply.status, instance=instance)
+            return Result("fail", f"the response has an unexpected {', '.join(wrong)}", reply.status, instance=instance)
         return Result("ok", "", reply.status, instance=instance)
 
     def close(self) -> None:
-        while self._kept:
-            self._kept.pop()[1].transport.abort()
+        while self._pool:
+            self._pool.pop()[1].transport.abort()
 
 
 class WriteProbe(_Base):
-    """Writes something new; the mark of the ledger travels with it, and its confirmation says what was confirmed."""
+    """Writes a new record with a ledger ID over HTTP, and reports what the server has confirmed."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, 12.0)  # seconds: a usual deadline of 10 s and 2 s of travel
+        super().__init__(spec, 12.0)  # seconds: a usual deadline of 10 s, and 2 s for the network
         self._ledger, self._method = str(spec["ledger"]), str(spec["method"])
         self._urls: list[str] = list(spec["urls"])
         self._headers = {**spec["headers"], "content-type": "application/json"}
         self._body, self._tls = json.dumps(spec["body"]), spec.get("tls")
-        self._turns: dict[str, list[str]] = {name: list(values) for name, values in spec["turns"].items()}
-        self._wrote, self._told = dict(spec["wrote"]), dict(spec["told"])
-        self._done, self._refused, self._open = list(spec["done"]), list(spec["refused"]), list(spec["open"])
-        if not (self._urls and all(self._turns.values())):
-            raise ValueError(f"{self.name}: needs an address, and a value for each turn")
+        self._placeholders: dict[str, list[str]] = {name: list(values) for name, values in spec["turns"].items()}
+        self._written_templates, self._response_facts = dict(spec["wrote"]), dict(spec["told"])
+        self._success_statuses, self._rejected, self._indeterminate = (
+            list(spec["done"]),
+            list(spec["refused"]),
+            list(spec["open"]),
+        )
+        if not (self._urls and all(self._placeholders.values())):
+            raise ValueError(f"{self.name}: a write probe needs at least one URL, and a value for each placeholder")
 
-    def _words(self, seq: int) -> dict[str, str]:
-        """What the names in braces stand for in this attempt."""
-        return {"seq": f"{seq:06d}", **{name: values[seq % len(values)] for name, values in self._turns.items()}}
+    def _placeholder_values(self, seq: int) -> dict[str, str]:
+        """Return the value of each `{placeholder}` for write number `seq`."""
+        return {"seq": f"{seq:06d}", **{name: values[seq % len(values)] for name, values in self._placeholders.items()}}
 
-    def _written(self, seq: int) -> dict[str, str]:
-        return {name: _filled(text, self._words(seq)) for name, text in self._wrote.items()}
+    def _written_facts(self, seq: int) -> dict[str, str]:
+        """Return the values that write number `seq` stores, by name, for comparison when it is read back."""
+        return {
+            name: _fill_placeholders(text, self._placeholder_values(seq))
+            for name, text in self._written_templates.items()
+        }
 
-    def _note(self, seq: int) -> Note:
-        return note(self._ledger, self.name, seq, *self._written(seq).values())
+    def _ledger_id(self, seq: int) -> Note:
+        """Return the unique ID of write number `seq`, with a checksum of its values."""
+        return note(self._ledger, self.name, seq, *self._written_facts(seq).values())
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        return {"checksum": self._note(seq).checksum} if self._ledger else {}
+        """Return the write's checksum, which the journal records before it is sent; nothing if there is no ledger."""
+        return {"checksum": self._ledger_id(seq).checksum} if self._ledger else {}
 
     async def attempt(self, seq: int) -> Result:
-        words = {**self._words(seq), "note": str(self._note(seq))}
-        body = _filled(self._body, {name: json.dumps(word)[1:-1] for name, word in words.items()})  # without quotes
-        asked = "-".join(filter(None, (self._ledger, self.name, f"{seq:06d}")))[-64:]  # 64: what systems take over
-        url, headers = _filled(self._urls[seq % len(self._urls)], words), self._headers | {"x-request-id": asked}
+        """Send write number `seq`, and return whether it was confirmed, rejected or is indeterminate."""
+        values = {**self._placeholder_values(seq), "note": str(self._ledger_id(seq))}
+        body = _fill_placeholders(
+            self._body, {name: json.dumps(value)[1:-1] for name, value in values.items()}
+        )  # without quotes
+        request_id = "-".join(filter(None, (self._ledger, self.name, f"{seq:06d}")))[-64:]  # servers' length limit
+        url, headers = (
+            _fill_placeholders(self._urls[seq % len(self._urls)], values),
+            self._headers | {"x-request-id": request_id},
+        )
         reply = await exchange(url, self._method, headers, body.encode(), self.within, tls=self._tls)
-        return self._judge(reply, seq, asked)
+        return self._classify_reply(reply, seq, request_id)
 
-    def _judge(self, reply: Reply, seq: int, asked: str) -> Result:
+    def _classify_reply(self, reply: Reply, seq: int, request_id: str) -> Result:
+        """Classify the reply to a write as confirmed (`ok`), certainly not applied (`fail`) or
+        indeterminate (`info`).
+        """
         instance = reply.headers.get("x-served-by", "")
         if reply.status == 0:
             return Result("info" if reply.sent else "fail", reply.error)
-        answer = reply.json()
-        told = {name: found for name, place in self._told.items() if (found := _at(answer, place)) is not None}
-        if reply.status in self._done and ("id" in told or "id" not in self._told):
+        document = reply.json()
+        confirmed = {
+            name: fact for name, path in self._response_facts.items() if (fact := _value_at(document, path)) is not None
+        }
+        if reply.status in self._success_statuses and ("id" in confirmed or "id" not in self._response_facts):
             member, _, timeline = reply.headers.get("x-confirmed-by", "").partition("/")
-            facts = {name: str(value) for name, value in told.items()} | self._written(seq)
+            facts = {name: str(value) for name, value in confirmed.items()} | self._written_facts(seq)
             return Result("ok", "", reply.status, member, timeline, instance, facts)
-        refused = _shows(self._refused, reply.status, answer) and not _shows(self._open, reply.status, answer)
-        return Result("fail" if refused else "info", _short(reply, asked), reply.status, instance=instance)
+        refused = _matches_any(self._rejected, reply.status, document) and not _matches_any(
+            self._indeterminate, reply.status, document
+        )
+        return Result("fail" if refused else "info", _error_excerpt(reply, request_id), reply.status, instance=instance)
 
 
 class JourneyProbe(_Base):
-    """A customer's actions, each time from the same session.
+    """Performs a customer's journey in each attempt, always starting from the same session.
 
-    Its facts have the outcome of each write that was sent, and once for each new sign-in why it has `signed_in`.
-    The writes with their sessions, and the `grant` of that sign-in, are private.
+    A result's facts have the outcome of each write. After a new sign-in, `signed_in` gives the reason once. The
+    sessions and the new credentials (`grant`) are private, and stay out of the journal.
     """
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         from .journeys.performer import Performer  # here, or the process of each SQL writer would wait for httpx
 
-        super().__init__(spec, 12.0)  # as a write
-        self._customer, self._steps = Performer(spec), spec["steps"]
-        self._grant = self._customer.sign_in.session["grant"]
+        super().__init__(spec, 12.0)  # seconds, as for a write probe
+        self._performer, self._steps = Performer(spec), spec["steps"]
+        self._grant = self._performer.sign_in.session["grant"]
 
     async def attempt(self, seq: int) -> Result:
-        done = await self._customer.perform(self._steps, self.within, seq=f"{seq:06d}", patient=False)
-        facts, private = {number: write["outcome"] for number, write in done.writes.items()}, dict(done.writes)
-        is_kept = done.status != TOO_MANY  # a throttled attempt leaves no facts
-        if is_kept and (grant := self._customer.sign_in.session["grant"]) is not self._grant:
+        """Perform the journey once, and return its outcome together with that of each write in it."""
+        result = await self._performer.perform(self._steps, self.within, seq=f"{seq:06d}", patient=False)
+        facts = {number: write["outcome"] for number, write in result.writes.items()}
+        private = dict(result.writes)
+        is_journalled = result.status != TOO_MANY  # a throttled attempt leaves no facts
+        if is_journalled and (grant := self._performer.sign_in.session["grant"]) is not self._grant:
             self._grant = private["grant"] = grant
             facts["signed_in"] = "refused" if grant["refused"] else "announced"
-        if done.step < 0:
-            return Result("ok", instance=done.instance, facts=facts, private=private)
-        if done.signed_out:  # this one has failed; the next ones get a new session
-            self._customer.sign_in_again(self.within)
-        wrote = any(write["outcome"] != "fail" for write in done.writes.values())
-        told = f"{self._steps[done.step]['sentence']}: {done.came or f'no value for {done.no_value}'}"
-        told = told.replace(done.values["id"], "...") if "id" in done.values else told  # so that equal ones are counted
-        status = 0 if wrote and done.status == TOO_MANY else done.status  # its write must stay in the journal
+        if result.step < 0:
+            return Result("ok", instance=result.instance, facts=facts, private=private)
+        if result.signed_out:  # this one has failed; the next ones get a new session
+            self._performer.sign_in_again(self.within)
+        wrote = any(write["outcome"] != "fail" for write in result.writes.values())
+        actual = result.came or f"no value for {result.no_value}"
+        error = f"{self._steps[result.step]['sentence']}: {actual}"
+        if "id" in result.values:  # remove it, so that equal errors can be grouped
+            error = error.replace(result.values["id"], "...")
+        status = 0 if wrote and result.status == TOO_MANY else result.status  # its write must stay in the journal
         outcome: Outcome = "info" if wrote else "fail"
-        unreadable = done.failure == NetworkFailure.UNREADABLE
+        unreadable = result.failure == NetworkFailure.UNREADABLE
         return Result(
-            outcome, told, status, instance=done.instance, facts=facts, unreadable=unreadable, private=private
+            outcome, error, status, instance=result.instance, facts=facts, unreadable=unreadable, private=private
         )
 
 
@@ -225,15 +267,17 @@ class LedgerProbe(_Base):
         self.ledger = str(spec["ledger"])
 
     def payload(self, seq: int) -> str:
-        """The content that the note's checksum covers; plain text, so that a person can read it."""
+        """Return the content of write number `seq`, which its checksum covers. It is plain text, for people
+        to read.
+        """
         return f"row {seq:06d}"
 
     def note(self, seq: int) -> Note:
-        """The ID of this attempt's write. Store it as `str(note)`."""
+        """Return the unique ledger ID of write number `seq`. Store it as `str(note)`."""
         return note(self.ledger, self.name, seq, self.payload(seq))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """What the journal records before the attempt. A consumer writes nothing, and returns `{}`."""
+        """Return the checksum that the journal records before the write. A consumer overrides this to return `{}`."""
         return {"checksum": self.note(seq).checksum}
 
 
@@ -245,35 +289,38 @@ _KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {
 
 
 def probe_from(spec: Mapping[str, Any]) -> Probe:
-    """The probe that a plan describes. Raises ValueError or KeyError with what is wrong."""
+    """Create the probe that a spec describes. Raises ValueError or KeyError for an invalid spec."""
     name = str(spec.get("kind"))
     kind: Callable[[Mapping[str, Any]], Probe] | None = _KINDS.get(name) or store_modules.exported(name, "PROBE")
     if kind is None:
-        raise ValueError(f"there is no probe {spec.get('kind')!r}; there are {', '.join(_KINDS)}")
+        raise ValueError(f"there is no probe of the kind {spec.get('kind')!r}; built-in kinds: {', '.join(_KINDS)}")
     return kind(spec)
 
 
-def _short(reply: Reply, asked: str) -> str:
-    """A refusal without the id of its request, so that equal ones can be counted together."""
-    told = reply.body[:1000].replace(asked.encode(), b"...")[:150]  # characters that tell its reason
-    return told.decode(errors="replace").strip() or f"status {reply.status}"
+def _error_excerpt(reply: Reply, request_id: str) -> str:
+    """Return the start of an error response without its request id, so that equal errors can be grouped."""
+    excerpt = reply.body[:1000].replace(request_id.encode(), b"...")[:150]
+    return excerpt.decode(errors="replace").strip() or f"status {reply.status}"
 
 
-def _at(told: Any, place: str) -> Any:
-    """What a JSON object says there, such as error.code; None when it says nothing."""
-    for name in place.split("."):
-        told = told.get(name) if isinstance(told, dict) else None
-    return told
+def _value_at(document: Any, path: str) -> Any:
+    """Return the value at a dotted path in parsed JSON, such as "error.code", or None if it is missing."""
+    for name in path.split("."):
+        document = document.get(name) if isinstance(document, dict) else None
+    return document
 
 
-def _shows(signs: Sequence[Mapping[str, Any]], status: int, told: Any) -> bool:
+def _matches_any(patterns: Sequence[Mapping[str, Any]], status: int, document: Any) -> bool:
+    """Return whether a response's status and JSON body match any of these serialised `ResponsePattern`s."""
     return any(
-        one["least"] <= status <= one["most"] and (not one["place"] or str(_at(told, one["place"])) == one["text"])
-        for one in signs
+        pattern["least"] <= status <= pattern["most"]
+        and (not pattern["place"] or str(_value_at(document, pattern["place"])) == pattern["text"])
+        for pattern in patterns
     )
 
 
-def _filled(text: str, words: Mapping[str, str]) -> str:
-    for name, word in words.items():
-        text = text.replace(f"{{{name}}}", word)
+def _fill_placeholders(text: str, values: Mapping[str, str]) -> str:
+    """Replace each `{name}` in the text with its value."""
+    for name, value in values.items():
+        text = text.replace(f"{{{name}}}", value)
     return text

@@ -23,78 +23,88 @@ Answer = dict[str, Any]
 Query = Callable[[Mapping[str, Any], float], Awaitable[Answer]]
 # Short names of stores' queries, which the agents of earlier releases understand too.
 _SHORT_NAMES = {"sql": "holdfast.stores.postgres.queries:sql", "redis": "holdfast.stores.redis.queries:redis"}
-_THREADS, _MOST_THREADS = Threads(), 256  # not those of the lookups, which the probes need
-_LATEST_S = 20.0  # seconds for which a question can be put off
+_THREADS, _MOST_THREADS = Threads(), 256  # separate from the DNS threads, which the probes need
+_MAX_DELAY_S = 20.0  # for a query that is scheduled with `at`
 _LONGEST_DATAGRAM = 65535  # bytes
-_LONGEST_TOLD = 16 * reading.MIB  # bytes of JSON for the texts in one answer to the suite, which is copied on its way
-_ESCAPE = 5  # more bytes for one that JSON writes as \uXXXX
+_LONGEST_TOLD = 16 * reading.MIB  # of JSON-encoded bodies in one result, which is copied while it is sent
+_ESCAPE_OVERHEAD = 5  # additional bytes when JSON writes one byte as \uXXXX
 _UNESCAPED = bytes(range(32, 127)) + b"\n\r\t"  # or nearly so
 
 
-async def ask(question: Mapping[str, Any]) -> Answer:
-    """Runs one query; the result has `seconds` and `error`. Raises KeyError if a field is missing."""
-    name = str(question.get("kind"))
-    kind = _KINDS.get(name) or _of_store(_SHORT_NAMES.get(name, name))
-    within = float(question.get("within", 5.0))  # seconds
-    if "at" in question:  # a moment of the wall clock before which it is not asked
-        await asyncio.sleep(min(_LATEST_S, float(question["at"]) - time.time()))
+async def ask(arguments: Mapping[str, Any]) -> Answer:
+    """Run the query that `kind` names, and add `seconds` and `error` to its result. KeyError means a missing field."""
+    name = str(arguments.get("kind"))
+    handler = _KINDS.get(name) or _find_store_query(_SHORT_NAMES.get(name, name))
+    within = float(arguments.get("within", 5.0))  # seconds
+    if "at" in arguments:  # the earliest start, on the wall clock
+        await asyncio.sleep(min(_MAX_DELAY_S, float(arguments["at"]) - time.time()))
     begin = now()
-    answer = await kind(question, within)
-    return {"error": "", **answer, "seconds": round(now() - begin, 6)}
+    result = await handler(arguments, within)
+    return {"error": "", **result, "seconds": round(now() - begin, 6)}
 
 
-def _of_store(name: str) -> Query:
-    """The function that `<module>:<key>` names in the QUERIES of a store's `queries.py`. Raises ValueError."""
+def _find_store_query(name: str) -> Query:
+    """Return the function that `<module>:<key>` names in the QUERIES of a store's `queries.py`. Raises ValueError."""
     module, _, key = name.partition(":")
     queries = store_modules.exported(module, "QUERIES") or {}
     if key not in queries:
-        raise ValueError(f"cannot ask {name!r}; only {', '.join(queries or [*_KINDS, *_SHORT_NAMES])}")
+        available = ", ".join(queries or [*_KINDS, *_SHORT_NAMES])
+        raise ValueError(f"unknown query {name!r}; available queries: {available}")
     query: Query = queries[key]
     return query if inspect.iscoroutinefunction(query) else partial(_in_thread, queries[key])
 
 
-async def _in_thread(query: Callable[..., Answer], question: Mapping[str, Any], within: float) -> Answer:
-    """Keeps a blocking client off the event loop, which starts the probes' attempts on schedule."""
-    if _THREADS.busy >= _MOST_THREADS:  # as an answer's `error`, it would be held against the server
+async def _in_thread(query: Callable[..., Answer], arguments: Mapping[str, Any], within: float) -> Answer:
+    """Run a blocking query in a thread, with a timeout, so that it cannot delay the probes on the event loop."""
+    if _THREADS.busy >= _MOST_THREADS:  # raised, because a returned `error` would be blamed on the server
         raise RuntimeError(f"{_THREADS.busy} earlier queries still hang: a store's client has no timeout")
     try:
-        return await asyncio.wait_for(asyncio.shield(_THREADS.start(partial(query, question, within))), within)
+        return await asyncio.wait_for(asyncio.shield(_THREADS.start(partial(query, arguments, within))), within)
     except TimeoutError:
-        return {"error": "time is over"}
+        return {"error": "timed out"}
 
 
-async def _http(question: Mapping[str, Any], within: float) -> Answer:
-    headers: dict[str, str] = dict(question.get("headers", {}))
-    body, typed = None, "content-type" in map(str.lower, headers)
-    if "text" in question:
-        body = str(question["text"]).encode()
-    elif typed and isinstance(question.get("json"), str):
-        body = question["json"].encode()  # a text of a type of its own, such as a form with a file
-    elif question.get("json") is not None:
-        body = json.dumps(question["json"]).encode()
+async def _query_http(arguments: Mapping[str, Any], within: float) -> Answer:
+    """Send one HTTP request, and return its status, headers and text, or the network error."""
+    headers: dict[str, str] = dict(arguments.get("headers", {}))
+    body, has_content_type = None, "content-type" in map(str.lower, headers)
+    if "text" in arguments:
+        body = str(arguments["text"]).encode()
+    elif has_content_type and isinstance(arguments.get("json"), str):
+        body = arguments["json"].encode()  # already encoded in that type, such as a multipart form
+    elif arguments.get("json") is not None:
+        body = json.dumps(arguments["json"]).encode()
         headers.setdefault("content-type", "application/json")
-    method = str(question.get("method", "GET"))
+    method = str(arguments.get("method", "GET"))
     reply = await exchange(
-        str(question["url"]), method, headers, body, within, connect_within=within, tls=question.get("tls")
+        str(arguments["url"]), method, headers, body, within, connect_within=within, tls=arguments.get("tls")
     )
-    told = len(reply.body) + _ESCAPE * len(reply.body.translate(None, _UNESCAPED))
-    why = reading.obstacle(reply, as_text=True) or (reading.too_large(len(reply.body)) if told > _LONGEST_TOLD else "")
-    return _textless(_told(reply, ""), why) if why else _told(reply, reading.text_of(reply))
+    json_bytes = len(reply.body) + _ESCAPE_OVERHEAD * len(reply.body.translate(None, _UNESCAPED))
+    reason = reading.obstacle(reply, as_text=True)
+    if not reason and json_bytes > _LONGEST_TOLD:
+        reason = reading.too_large(len(reply.body))
+    return (
+        _without_body(_reply_to_result(reply, ""), reason)
+        if reason
+        else _reply_to_result(reply, reading.text_of(reply))
+    )
 
 
-def _textless(answer: Answer, why: str) -> Answer:
-    """Its status and headers stay, for whom they are enough."""
-    return {**answer, "text": "", "error": (instead := unread(why)).error, "failure": instead.failure}
+def _without_body(result: Answer, reason: str) -> Answer:
+    """Return the result with its body marked unreadable. Status and headers stay, since some callers need no more."""
+    unreadable = unread(reason)
+    return {**result, "text": "", "error": unreadable.error, "failure": unreadable.failure}
 
 
-async def _grpc(question: Mapping[str, Any], within: float) -> Answer:
-    """Messages are base64, since only the caller has the descriptors; an error is JSON, as over HTTP."""
-    message = base64.b64decode(question["message"])
-    reply = await grpc.call(str(question["url"]), question.get("headers", {}), message, within)
-    return _told(reply, (base64.b64encode(reply.body) if reply.status == 200 else reply.body).decode())
+async def _query_grpc(arguments: Mapping[str, Any], within: float) -> Answer:
+    """Make one gRPC call. Messages are in base64, since only the caller can decode them; an error is JSON."""
+    message = base64.b64decode(arguments["message"])
+    reply = await grpc.call(str(arguments["url"]), arguments.get("headers", {}), message, within)
+    return _reply_to_result(reply, (base64.b64encode(reply.body) if reply.status == 200 else reply.body).decode())
 
 
-def _told(reply: Reply, text: str) -> Answer:
+def _reply_to_result(reply: Reply, text: str) -> Answer:
+    """Convert an HTTP reply to a JSON-serialisable query result, with `text` as its body."""
     return {
         "status": reply.status,
         "headers": dict(reply.headers),
@@ -106,68 +116,69 @@ def _told(reply: Reply, text: str) -> Answer:
     }
 
 
-async def _several(question: Mapping[str, Any], within: float) -> Answer:
-    """Runs queries in order, `at_once` of them concurrently, each with the full timeout."""
-    turn, told = asyncio.Semaphore(int(question["at_once"])), 0
+async def _query_batch(arguments: Mapping[str, Any], within: float) -> Answer:
+    """Run a list of queries, `at_once` concurrently and each with the full timeout. Return the results in order."""
+    slots, total_bytes = asyncio.Semaphore(int(arguments["at_once"])), 0
 
-    async def one(each: Mapping[str, Any]) -> Answer:
-        nonlocal told
-        async with turn:
-            answer = await ask({**each, "within": within})
-        if text := answer.get("text"):
-            told += len(json.dumps(text))
-        return _textless(answer, reading.too_large(told)) if text and told > _LONGEST_TOLD else answer
+    async def run_batched_query(query: Mapping[str, Any]) -> Answer:
+        nonlocal total_bytes
+        async with slots:
+            result = await ask({**query, "within": within})
+        if text := result.get("text"):
+            total_bytes += len(json.dumps(text))
+        return _without_body(result, reading.too_large(total_bytes)) if text and total_bytes > _LONGEST_TOLD else result
 
-    return {"answers": await asyncio.gather(*map(one, question["questions"]))}
+    return {"answers": await asyncio.gather(*map(run_batched_query, arguments["questions"]))}
 
 
-async def _tcp(question: Mapping[str, Any], within: float) -> Answer:
+async def _query_tcp(arguments: Mapping[str, Any], within: float) -> Answer:
+    """Try a TCP connection to `host` and `port`, and return whether it was refused, with any error."""
     try:
         async with asyncio.timeout(within):
-            _, writer = await asyncio.open_connection(str(question["host"]), int(question["port"]))
+            _, writer = await asyncio.open_connection(str(arguments["host"]), int(arguments["port"]))
     except (OSError, TimeoutError) as error:
         return {"refused": isinstance(error, ConnectionRefusedError), "error": words_of(error)}
     writer.transport.abort()
     return {"refused": False}
 
 
-async def _udp(question: Mapping[str, Any], within: float) -> Answer:
-    """One datagram and the one that answers it, both in base64."""
+async def _query_udp(arguments: Mapping[str, Any], within: float) -> Answer:
+    """Send one UDP datagram, and return the response. Both are in base64."""
     loop = asyncio.get_running_loop()
     try:
         async with asyncio.timeout(within):
-            family, kind, *_, place = (
-                await loop.getaddrinfo(question["host"], question["port"], type=socket.SOCK_DGRAM)
-            )[0]
-            with socket.socket(family, kind) as line:
-                line.setblocking(False)
-                line.connect(place)
-                line.send(base64.b64decode(question["message"]))
-                return {"message": base64.b64encode(await loop.sock_recv(line, _LONGEST_DATAGRAM)).decode()}
+            records = await loop.getaddrinfo(arguments["host"], arguments["port"], type=socket.SOCK_DGRAM)
+            family, kind, *_, address = records[0]
+            with socket.socket(family, kind) as sock:
+                sock.setblocking(False)
+                sock.connect(address)
+                sock.send(base64.b64decode(arguments["message"]))
+                return {"message": base64.b64encode(await loop.sock_recv(sock, _LONGEST_DATAGRAM)).decode()}
     except (OSError, TimeoutError) as error:
-        return {"message": "", "error": str(error) or "time is over"}
+        return {"message": "", "error": str(error) or "timed out"}
 
 
-async def _dns(question: Mapping[str, Any], within: float) -> Answer:
+async def _query_dns(arguments: Mapping[str, Any], within: float) -> Answer:
+    """Resolve `host`, and return its sorted IP addresses or the error."""
     loop = asyncio.get_running_loop()
     try:
         async with asyncio.timeout(within):
-            found = await loop.getaddrinfo(str(question["host"]), None, type=socket.SOCK_STREAM)
+            records = await loop.getaddrinfo(str(arguments["host"]), None, type=socket.SOCK_STREAM)
     except (OSError, TimeoutError) as error:
-        return {"addresses": [], "error": str(error) or "time is over"}
-    return {"addresses": sorted({str(entry[4][0]) for entry in found})}
+        return {"addresses": [], "error": str(error) or "timed out"}
+    return {"addresses": sorted({str(entry[4][0]) for entry in records})}
 
 
 _KINDS: dict[str, Query] = {
-    "http": _http,
+    "http": _query_http,
     "actions": performer.once,
     "actions_for_each": performer.for_each,
-    "grpc": _grpc,
+    "grpc": _query_grpc,
     "certificates": certificates.shown,
-    "several": _several,
-    "tcp": _tcp,
-    "udp": _udp,
-    "dns": _dns,
+    "several": _query_batch,
+    "tcp": _query_tcp,
+    "udp": _query_udp,
+    "dns": _query_dns,
     "listen": decoy.listen,
     "heard": decoy.heard,
 }

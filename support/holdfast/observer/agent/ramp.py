@@ -42,14 +42,14 @@ class Ramp:
 
     @property
     def factor(self) -> float:
-        """The factor of the planned rates at which the steady traffic runs after the ramp."""
+        """The share of the planned rates to send after the ramp: 1, or less if the target lacks the capacity."""
         if self._load <= PEAK_SHARE or self._load == inf:
             return 1.0
         return STEADY_SHARE / self._load
 
     @property
     def is_finished(self) -> bool:
-        """Whether the traffic is open-loop by now."""
+        """Whether the slow start is over, so that requests follow the schedule without waiting for responses."""
         return self._finished.is_set()
 
     def finish(self) -> None:
@@ -98,6 +98,7 @@ class Ramp:
             self.finish()
 
     def _record_round(self, load: float, now: float) -> None:
+        """Record the load that one round of batches has measured. After enough rounds, double the batch or finish."""
         self._loads.append(load)
         if len(self._loads) < _ROUNDS:
             return

@@ -1,6 +1,6 @@
-"""Reads a response's body as a person or a program does, within the memory of the observer's pod.
+"""Decodes and searches response bodies, within the memory limit of the observer's pod.
 
-Nothing here makes more than one copy of a large body. What would not fit is not read, and `obstacle` says why.
+Nothing here makes more than one copy of a large body. A body that would not fit is not read, and `obstacle` says why.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Protocol
 
 MIB = 1024 * 1024
-ASK_FOR_LESS = "ask for less, such as one page of a list or a search"
+ASK_FOR_LESS = "request less data, such as one page of a list or a search"
 LONGEST_PAGE = 4 * MIB  # bytes of HTML that are parsed
 _LONGEST_TEXT = 12 * MIB  # bytes that are decoded at once, unless all are ASCII: one emoji makes each take four
 _PARSED_JSON = 100 * MIB  # bytes of memory, of the pod's 256 Mi
 # Bytes that CPython needs for an object, an array, a value, a fraction beyond that, and a key that no other record has.
 _OBJECT, _ARRAY, _VALUE, _FRACTION, _KEY = 200, 90, 72, 48, 200
 _SHARED_KEYS = 32  # for each object
-_PIECE, _OVERLAP = 256 * 1024, 16 * 1024  # bytes that are searched at once; characters that are searched again
+_CHUNK_SIZE, _OVERLAP = 256 * 1024, 16 * 1024  # bytes that are searched at once; characters that are searched again
 
 _BOMS = {codecs.BOM_UTF8: "utf-8-sig", codecs.BOM_UTF16_LE: "utf-16", codecs.BOM_UTF16_BE: "utf-16"}
 _CHARSET = re.compile(r"""charset\s*=\s*["']?([\w-]+)""", re.IGNORECASE)
@@ -31,13 +31,15 @@ _DECLARED = re.compile(r"""<(?:meta[^>]+charset|\?xml[^>]+encoding)\s*=\s*["']?(
 _DECLARED_WITHIN = 1024  # bytes, by the HTML standard
 _JSON_ESCAPES = re.compile(r'(?:\\u[0-9a-fA-F]{4}|\\["\\/bfnrt])+')
 _INLINE = "a|abbr|b|bdi|cite|code|data|del|em|font|i|ins|kbd|label|mark|q|s|small|span|strong|sub|sup|time|u|wbr"
-_WITHIN_A_LINE = re.compile(rf"</?(?:{_INLINE})(?:[\s/][^<>]*)?>|<!--[^<>]*-->", re.IGNORECASE)
+_INLINE_MARKUP = re.compile(rf"</?(?:{_INLINE})(?:[\s/][^<>]*)?>|<!--[^<>]*-->", re.IGNORECASE)
 _TAG = re.compile(r"</?[a-zA-Z][^<>]*>")
 _SPACES = re.compile(r"\s{2,}|[^\S ]")
 _INVISIBLE = re.compile("[\u00ad\u200b\u2060]")  # they only say where a line may break
 
 
 class Response(Protocol):
+    """The parts of an HTTP response that are needed to decode its body."""
+
     @property
     def headers(self) -> Mapping[str, str]: ...
 
@@ -45,17 +47,18 @@ class Response(Protocol):
     def body(self) -> bytes: ...
 
     @property
-    def coding(self) -> str: ...
+    def coding(self) -> str:
+        """The Content-Encoding that could not be decoded, such as "br", or an empty string."""
 
 
 def charset_of(reply: Response) -> str:
-    """As a browser finds it: by a byte order mark, the Content-Type, or the document itself; else UTF-8."""
-    if marked := [name for mark, name in _BOMS.items() if reply.body.startswith(mark)]:
-        return marked[0]
-    kind, start = reply.headers.get("content-type", ""), reply.body[:_DECLARED_WITHIN].decode("latin-1")
-    if named := _CHARSET.search(kind):
-        name = codec(named[1])  # servlets label JSON as Latin-1 by default
-        return "utf-8" if name == "cp1252" and "json" in kind and _is_utf8(reply.body) else name
+    """Return the body's charset, from a byte order mark, the Content-Type or the document. The default is UTF-8."""
+    if from_bom := [name for mark, name in _BOMS.items() if reply.body.startswith(mark)]:
+        return from_bom[0]
+    content_type, start = reply.headers.get("content-type", ""), reply.body[:_DECLARED_WITHIN].decode("latin-1")
+    if from_header := _CHARSET.search(content_type):
+        name = codec(from_header[1])  # servlets label JSON as Latin-1 by default
+        return "utf-8" if name == "cp1252" and "json" in content_type and _is_utf8(reply.body) else name
     declared = start.lstrip().startswith("<") and _DECLARED.search(start)
     name = codec(declared[1] if declared else "")
     return "utf-8" if name.startswith("utf") else name  # what can be read as ASCII is not UTF-16
@@ -63,7 +66,9 @@ def charset_of(reply: Response) -> str:
 
 def _is_utf8(body: bytes) -> bool:
     try:
-        for _ in codecs.iterdecode((body[start : start + _PIECE] for start in range(0, len(body), _PIECE)), "utf-8"):
+        for _ in codecs.iterdecode(
+            (body[start : start + _CHUNK_SIZE] for start in range(0, len(body), _CHUNK_SIZE)), "utf-8"
+        ):
             pass
     except UnicodeError:
         return False
@@ -71,7 +76,7 @@ def _is_utf8(body: bytes) -> bool:
 
 
 def codec(label: str) -> str:
-    """Python's name of a charset; UTF-8 for one that is unknown."""
+    """Return the Python codec that decodes this charset as browsers do, or UTF-8 if the charset is unknown."""
     with contextlib.suppress(LookupError, ValueError):
         b"\xff".decode(label, "replace")  # raises for a codec that is no charset, such as zlib
         name = codecs.lookup(label).name
@@ -80,17 +85,20 @@ def codec(label: str) -> str:
 
 
 def beginning(reply: Response, length: int) -> str:
-    """The text of the first so many bytes."""
+    """Decode the first `length` bytes of the body. Return an empty string if the body is still compressed."""
     return "" if reply.coding else reply.body[:length].decode(charset_of(reply), "replace")
 
 
 def text_of(reply: Response) -> str:
-    """The whole text. Where that would not fit, each byte is a character, so only ASCII can be found in it."""
+    """Decode the whole body. A very large one is read as Latin-1 to save memory, so only its ASCII is reliable."""
     return beginning(reply, len(reply.body)) if _text_fits(reply.body) else reply.body.decode("latin-1")
 
 
 def json_text(reply: Response) -> str:
-    """The text to parse as JSON, which is UTF-8 even if its header says otherwise; empty if that would not fit."""
+    """Decode the body for a JSON parser, trying Unicode before the declared charset.
+
+    Return an empty string if the body is still compressed, or too large to parse.
+    """
     if reply.coding or not _json_fits(reply.body):
         return ""
     if len(reply.body) > MIB:
@@ -102,7 +110,10 @@ def json_text(reply: Response) -> str:
 
 
 def obstacle(reply: Response, *, as_text: bool = False, as_json: bool = False, as_page: bool = False) -> str:
-    """Why the body cannot be searched, or read as a whole in these ways, with the remedy; empty if it can."""
+    """Return why the body cannot be read (compressed or too large) and the fix, or an empty string if it can.
+
+    The flags say whether the caller must also load all of it as text, as JSON or as HTML.
+    """
     if reply.coding:
         return f"it is compressed with {reply.coding}; send `Accept-Encoding: gzip`, or `identity`"
     body = reply.body
@@ -111,54 +122,60 @@ def obstacle(reply: Response, *, as_text: bool = False, as_json: bool = False, a
 
 
 def too_large(length: int) -> str:
-    return f"{length / MIB:.1f} MiB of this kind do not fit into the observer's memory; {ASK_FOR_LESS}"
+    """Return the error message for a response of `length` bytes that is too large to process."""
+    return f"{length / MIB:.1f} MiB of content would not fit into the observer's memory once decoded; {ASK_FOR_LESS}"
 
 
 def _text_fits(body: bytes) -> bool:
+    """Return whether the decoded body would fit into the observer's memory."""
     return len(body) <= _LONGEST_TEXT or body.isascii()
 
 
 def _json_fits(body: bytes) -> bool:
+    """Estimate, without parsing, whether the parsed JSON would fit into the observer's memory."""
     if len(body) * _KEY < _PARSED_JSON:
         return True
-    objects, texts = body.count(b"{"), len(body) * (2 if body.isascii() and b"\\u" not in body else 5)
+    objects = body.count(b"{")
+    texts = len(body) * (2 if body.isascii() and b"\\u" not in body else 5)
     keys = max(0, body.count(b":") - _SHARED_KEYS * objects)
     needed = texts + _OBJECT * objects + _ARRAY * body.count(b"[") + _VALUE * body.count(b",") + _KEY * keys
     return needed + _FRACTION * body.count(b".") <= _PARSED_JSON and _text_fits(body)
 
 
-def has(reply: Response, words: str) -> bool:
-    """Whether the body `shows` these words."""
+def has(reply: Response, phrase: str) -> bool:
+    """Return whether the body contains the phrase, ignoring HTML tags, escapes and differences in white space."""
     body, decoder = reply.body, codecs.getincrementaldecoder(charset_of(reply))("replace")
-    pieces = (decoder.decode(body[start : start + _PIECE]) for start in range(0, len(body), _PIECE))
-    return not words or (not reply.coding and _in_any(pieces, words))
+    chunks = (decoder.decode(body[start : start + _CHUNK_SIZE]) for start in range(0, len(body), _CHUNK_SIZE))
+    return not phrase or (not reply.coding and _search_chunks(chunks, phrase))
 
 
-def shows(text: str, words: str) -> bool:
-    """Whether a text has these words: as they are, as HTML or JSON write them, or as a reader sees them.
+def shows(text: str, phrase: str) -> bool:
+    """Return whether the text contains the phrase, ignoring HTML tags, escapes and differences in white space."""
+    return not phrase or _search_chunks(
+        (text[start : start + _CHUNK_SIZE] for start in range(0, len(text), _CHUNK_SIZE)), phrase
+    )
 
-    A reader sees no tags, and any white space as one space.
-    """
-    return not words or _in_any((text[start : start + _PIECE] for start in range(0, len(text), _PIECE)), words)
 
-
-def _in_any(pieces: Iterable[str], words: str) -> bool:
-    wanted, text = _plain(words) or words, ""
-    for piece in pieces:
-        text = text[-_OVERLAP - len(words) :] + piece
-        if words in text or any(wanted in _plain(view) for view in _views(text)):
+def _search_chunks(chunks: Iterable[str], phrase: str) -> bool:
+    """Return whether a text in chunks contains the phrase, even escaped or across a chunk boundary."""
+    wanted, text = _normalize_text(phrase) or phrase, ""
+    for chunk in chunks:
+        text = text[-_OVERLAP - len(phrase) :] + chunk
+        if phrase in text or any(wanted in _normalize_text(view) for view in _text_variants(text)):
             return True
     return False
 
 
-def _views(source: str) -> Iterator[str]:
+def _text_variants(source: str) -> Iterator[str]:
+    """Yield the text as it is, with JSON escapes and HTML entities decoded, and with HTML tags removed."""
     for text in dict.fromkeys((source, _JSON_ESCAPES.sub(lambda run: json.loads(f'"{run[0]}"'), source))):
         yield text
         if "&" in text:
             yield html.unescape(text)
         if "<" in text:
-            yield html.unescape(_TAG.sub(" ", _WITHIN_A_LINE.sub("", text)))
+            yield html.unescape(_TAG.sub(" ", _INLINE_MARKUP.sub("", text)))
 
 
-def _plain(text: str) -> str:
+def _normalize_text(text: str) -> str:
+    """Collapse white space, remove invisible characters, and apply Unicode NFC."""
     return _SPACES.sub(" ", text if text.isascii() else unicodedata.normalize("NFC", _INVISIBLE.sub("", text)))

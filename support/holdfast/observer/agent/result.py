@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
 # ok: acknowledged. fail: certainly not applied. info: indeterminate. uncopied: applied but not replicated.
-# unsent: an attempt that was left out, to spare the target or the observer; it counts for nothing.
+# unsent: skipped to protect the target or the observer, and not counted.
 Outcome = Literal["ok", "fail", "info", "uncopied", "unsent"]
-_MOST_CONSUMED = 1000  # in one result: a line of the journal must fit into one piece of it
-_LONGEST = 200  # characters of a note, so that the journal stays small
-_LONGEST_ERROR = 2000  # characters: clients put the addresses that they tried before the server's own words
+_MOST_CONSUMED = 1000  # per result, because a line of the journal must fit into one chunk
+_MAX_NOTE_CHARS = 200  # keeps the journal small
+_LONGEST_ERROR = 2000  # characters; clients list the addresses that they tried before the server's message
 
 
 class Consumed(NamedTuple):
@@ -30,14 +30,14 @@ class Result:
 
     outcome: Outcome
     error: str = ""
-    status: int = 0  # of HTTP, 0 where there is none
-    answered_by: str = ""  # database member or cache master that confirmed
-    timeline: str = ""  # of the database, eight hexadecimal digits
+    status: int = 0  # the HTTP status, or 0
+    answered_by: str = ""  # the member of the store that confirmed the write
+    timeline: str = ""  # the database's timeline, as eight hexadecimal digits
     instance: str = ""  # application instance that answered
     facts: Mapping[str, str] = field(default_factory=dict)  # what was confirmed, to be compared with what is stored
-    start: float = 0.0  # when it really began, if that was not told before
-    sent: float = 0.0  # when the statement went out, where connecting came first and had succeeded
-    end: float = 0.0  # when its client was served, where the attempt went on after that
+    start: float = 0.0  # the actual start time, if it differs from the one in the journal's intent
+    sent: float = 0.0  # when the request was sent, after connecting
+    end: float = 0.0  # when the client got its response, if the attempt continued after that
     key: str = ""  # of a write: the partition or key within which the store keeps order
     position: int | None = None  # of a write: where the store has put it within that key, such as an offset
     consumed: Sequence[Consumed] = ()  # a consumer's own outcome is `info` only if this list may be incomplete
@@ -46,11 +46,13 @@ class Result:
 
     def __post_init__(self) -> None:
         if len(self.consumed) > _MOST_CONSUMED:
-            raise ValueError(f"one attempt may report {_MOST_CONSUMED} deliveries and acknowledgements: fetch fewer")
+            raise ValueError(
+                f"one attempt may report at most {_MOST_CONSUMED} deliveries and acknowledgements: fetch fewer messages"
+            )
 
     def line(self) -> dict[str, Any]:
-        """The non-empty fields, for one JSON line."""
-        told = {
+        """Return the non-empty fields, for one JSON line of the journal."""
+        fields = {
             "outcome": self.outcome,
             "error": self.error[:_LONGEST_ERROR],
             "status": self.status,
@@ -62,7 +64,7 @@ class Result:
             "end": self.end,
             "facts": dict(self.facts),
             "key": self.key,
-            "consumed": [(kind, note[:_LONGEST], *rest) for kind, note, *rest in self.consumed],
+            "consumed": [(kind, note[:_MAX_NOTE_CHARS], *rest) for kind, note, *rest in self.consumed],
         }
-        placed = {} if self.position is None else {"position": self.position}  # 0 is a position, too
-        return {name: value for name, value in told.items() if value} | placed
+        position = {} if self.position is None else {"position": self.position}  # 0 is a position, too
+        return {name: value for name, value in fields.items() if value} | position

@@ -15,7 +15,7 @@ import psycopg
 
 from .tls import Tls, authority_file, file_of
 
-_CUT_GRACE_S = 1.0  # until a cut connection's task has noticed; it is woken by the end of its socket at once
+_ABORT_GRACE_S = 1.0  # for a task to notice that its socket was shut down, which is normally immediate
 # Servers that refuse options in the startup packet, as PgBouncer does. They get no statement_timeout: a SET would
 # stay on a pooled connection, for the application to inherit.
 _POOLERS: set[tuple[str, int]] = set()
@@ -42,10 +42,10 @@ class Account:
     tls: Tls | None = None  # None: TLS where the server offers it
 
     @classmethod
-    def of(cls, told: Mapping[str, Any]) -> Account:
-        """From a question or a plan. Raises KeyError."""
-        user, password, database = (str(told[name]) for name in ("user", "password", "database"))
-        return cls(str(told["host"]), int(told["port"]), user, password, database, told.get("tls"))
+    def of(cls, settings: Mapping[str, Any]) -> Account:
+        """Read the connection parameters from a query or a probe's spec. Raises KeyError if one is missing."""
+        user, password, database = (str(settings[name]) for name in ("user", "password", "database"))
+        return cls(str(settings["host"]), int(settings["port"]), user, password, database, settings.get("tls"))
 
     @property
     def has_host_list(self) -> bool:
@@ -53,7 +53,7 @@ class Account:
 
 
 class Late(Exception):
-    """The server did not answer in time; whether the statement was applied is not known."""
+    """The statement timed out, and may or may not have been applied."""
 
 
 class Connection:
@@ -64,7 +64,10 @@ class Connection:
 
     @classmethod
     async def open(cls, account: Account, within: float, statement_s: float) -> Connection:
-        """A new connection. Raises psycopg.Error, OSError or TimeoutError; nothing was sent to be applied then."""
+        """Connect within `within` seconds, with a statement timeout of `statement_s`.
+
+        Raises `psycopg.Error`, OSError or TimeoutError, in which case no statement was sent.
+        """
         if account.has_host_list:
             return await cls._open_first_writable(account, within, statement_s)
         return await cls._open_host(account, within, statement_s)
@@ -93,47 +96,54 @@ class Connection:
     async def _open_host(
         cls, account: Account, within: float, statement_s: float, session_attrs: str | None = None
     ) -> Connection:
-        place = (account.host, account.port)
+        """Connect to a single host. If it is a pooler that rejects the statement timeout option, connect
+        without it.
+        """
+        address = (account.host, account.port)
         options = f"-c statement_timeout={int(statement_s * 1000)}"  # in ms
         async with asyncio.timeout(within):  # libpq's own connect_timeout would make 2 s of anything shorter
-            if place not in _POOLERS:
+            if address not in _POOLERS:
                 try:
                     return cls(await _connect(account, options, session_attrs))
                 except psycopg.OperationalError as error:
                     if not _NO_OPTIONS.search(str(error)):
                         raise
-                    _POOLERS.add(place)
+                    _POOLERS.add(address)
             return cls(await _connect(account, None, session_attrs))
 
     async def ask(
         self, statement: str, params: Sequence[Any], within: float
     ) -> tuple[list[str], list[tuple[Any, ...]]]:
-        """Column names and rows. Raises psycopg.Error, or Late after `within` seconds with the connection cut."""
-        task = asyncio.ensure_future(self._run(statement, params))
+        """Execute a statement, and return its column names and rows.
+
+        Raises `psycopg.Error`. After `within` seconds, closes the connection and raises `Late`.
+        """
+        task = asyncio.ensure_future(self._execute(statement, params))
         done, _ = await asyncio.wait({task}, timeout=within)
         if not done:
-            await self._cut(task)
+            await self._abort_statement(task)
             raise Late(f"no answer within {within:g} s")
         return task.result()
 
-    async def _run(self, statement: str, params: Sequence[Any]) -> tuple[list[str], list[tuple[Any, ...]]]:
-        # Without parameters a percent sign in the statement is a percent sign.
+    async def _execute(self, statement: str, params: Sequence[Any]) -> tuple[list[str], list[tuple[Any, ...]]]:
+        """Execute a statement without a timeout, and return its column names and rows."""
+        # With None for the parameters, psycopg does not treat percent signs as placeholders.
         cursor = await self._raw.execute(statement.encode(), tuple(params) or None)
         if cursor.description is None:
             return [], []
         return [column.name for column in cursor.description], await cursor.fetchall()
 
-    async def _cut(self, task: asyncio.Future[Any]) -> None:
-        """Shuts down the socket under a pending statement.
+    async def _abort_statement(self, task: asyncio.Future[Any]) -> None:
+        """Shut down the socket of a pending statement.
 
         Cancelling the task would make psycopg send a cancel request, and a commit that waits for a synchronous replica
         then succeeds without it: the observer would break what it measures.
         """
-        with contextlib.suppress(OSError), socket.socket(fileno=os.dup(self._raw.pgconn.socket)) as line:
-            line.shutdown(socket.SHUT_RDWR)
-        await asyncio.wait({task}, timeout=_CUT_GRACE_S)
+        with contextlib.suppress(OSError), socket.socket(fileno=os.dup(self._raw.pgconn.socket)) as sock:
+            sock.shutdown(socket.SHUT_RDWR)
+        await asyncio.wait({task}, timeout=_ABORT_GRACE_S)
         if task.done() and not task.cancelled():
-            task.exception()  # looked at, so that asyncio does not complain about it
+            task.exception()  # prevents asyncio's "never retrieved" warning
         self.close()
 
     def close(self) -> None:
@@ -143,7 +153,15 @@ class Connection:
 async def _connect(
     account: Account, options: str | None, session_attrs: str | None
 ) -> psycopg.AsyncConnection[tuple[Any, ...]]:
-    shown, trusted = file_of(account.tls or {}) or None, authority_file(account.tls or {}) or None
+    """Open an autocommit connection with psycopg. The server is verified only if the account has a CA."""
+    client_certificate = file_of(account.tls or {}) or None
+    ca_file = authority_file(account.tls or {}) or None
+    if account.tls is None:
+        ssl_mode = "prefer"
+    elif ca_file:
+        ssl_mode = "verify-full"
+    else:
+        ssl_mode = "require"
     return await psycopg.AsyncConnection.connect(
         host=account.host,
         port=account.port,
@@ -152,10 +170,10 @@ async def _connect(
         dbname=account.database,
         autocommit=True,
         prepare_threshold=None,
-        sslmode="prefer" if account.tls is None else "verify-full" if trusted else "require",
-        sslrootcert=trusted,
-        sslcert=shown,
-        sslkey=shown,
+        sslmode=ssl_mode,
+        sslrootcert=ca_file,
+        sslcert=client_certificate,
+        sslkey=client_certificate,
         gssencmode="disable",
         client_encoding="utf8",  # from a database in SQL_ASCII, text would come as bytes
         application_name="holdfast-observer",

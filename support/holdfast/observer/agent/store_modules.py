@@ -12,14 +12,14 @@ from typing import Any
 FILES = ("probe.py", "queries.py")
 _NAME = re.compile(r"[\w.]+\.(probe|queries)")
 _REMEDY = (
-    "The observer gets the packages in `Kind.requires` of the profile's stores, without their native parts. "
-    "Name a pure-Python client there, or an image that has the native part or system library in `observer.image`; "
-    "leave what the image has out of `requires`."
+    "The observer receives only the pure-Python files of the packages in a store's `Kind.requires`. "
+    "List a pure-Python client there. Or set `observer.image` to an image that has the native code or system library, "
+    "and remove that package from `requires`."
 )
 
 
 def exported(module: str, name: str) -> Any:
-    """An attribute of a store's module; None if there is no such module. Raises ValueError if its import fails."""
+    """Return an attribute of a store's module, or None if either is missing. Raises ValueError if the import fails."""
     loaded = _load(module) if _NAME.fullmatch(module) else None
     if isinstance(loaded, str):
         raise ValueError(loaded)
@@ -27,13 +27,16 @@ def exported(module: str, name: str) -> Any:
 
 
 def preload(modules: Iterable[str]) -> dict[str, str]:
-    """Imports the modules, and returns the reason for each that fails."""
+    """Import the modules, and return an error message for each that fails."""
     return {module: loaded for module in modules if isinstance(loaded := _load(module), str)}
 
 
 @cache
 def _load(module: str) -> ModuleType | str | None:
-    """The module, or why it cannot be imported. A failure is cached too: another try would delay running probes."""
+    """Import a module. Return it, or an error message, or None if it does not exist.
+
+    Failures are cached too, because another try would delay running probes.
+    """
     try:
         return import_module(module)
     except Exception as error:  # one kind's defect must not end the agent for the others

@@ -10,44 +10,55 @@ from tempfile import NamedTemporaryFile
 from typing import IO
 
 Tls = Mapping[str, str]  # texts in PEM, and the name; each may be missing
-_KEPT = 32  # contexts: making one takes longer than a request, and a run has a handful of identities
-_MEMORY = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and this one is on no disk)
+_CACHE_SIZE = 32  # contexts: making one takes longer than a request, and a run has a handful of identities
+_TMPFS = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and this one is on no disk)
 
 
 def calling(told: Tls) -> ssl.SSLContext:
-    """A client context. Without a CA, or `public` for those of the image, any certificate is accepted."""
-    return _calling(told.get("certificate", ""), told.get("key", ""), told.get("authority", ""), "public" in told)
+    """Return a TLS client context for the settings in `told`.
+
+    It presents `certificate` and `key`, if given. It verifies the server against `authority`, and against the system's
+    CAs if `public` is set. With neither, it accepts any certificate.
+    """
+    return _cached_client_context(
+        told.get("certificate", ""), told.get("key", ""), told.get("authority", ""), "public" in told
+    )
 
 
-def serving(told: Tls) -> ssl.SSLContext:
-    """A server context that requests no client certificate."""
-    return _showing(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), told["certificate"], told["key"])
+def serving(settings: Tls) -> ssl.SSLContext:
+    """Return a TLS server context that requests no client certificate."""
+    return _load_certificate(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), settings["certificate"], settings["key"])
 
 
 def file_of(told: Tls) -> str:
-    """A file with the certificate and its key, for clients that want one; empty when there is none to present."""
-    return _file(told["certificate"], told["key"]).name if told.get("certificate") else ""
+    """Return the path of a PEM file with the certificate and key of the TLS settings `told`, or "" if they
+    have none.
+    """
+    return _pem_file(told["certificate"], told["key"]).name if told.get("certificate") else ""
 
 
 def authority_file(told: Tls) -> str:
-    """A file with the CA certificates, for clients that want one; empty when the server is not to be verified."""
+    """Return the path of a CA file for the TLS settings `told`, or "" if the server is not to be verified."""
     if "public" in told:
         paths = ssl.get_default_verify_paths()
         return paths.cafile or paths.openssl_cafile
-    return _file(told["authority"], "").name if told.get("authority") else ""
+    return _pem_file(told["authority"], "").name if told.get("authority") else ""
 
 
-@lru_cache(_KEPT)
-def _file(certificate: str, key: str) -> IO[str]:
-    """Only this user may read it, and it goes when it is no longer referred to."""
-    file = NamedTemporaryFile("w", dir=_MEMORY if _MEMORY.is_dir() else None)  # noqa: SIM115
+@lru_cache(_CACHE_SIZE)
+def _pem_file(certificate: str, key: str) -> IO[str]:
+    """Write a certificate and key to a private temporary file, which is deleted when it is garbage-collected."""
+    file = NamedTemporaryFile("w", dir=_TMPFS if _TMPFS.is_dir() else None)  # noqa: SIM115
     file.write(f"{certificate}\n{key}")
     file.flush()
     return file
 
 
-@lru_cache(_KEPT)
-def _calling(certificate: str, key: str, authority: str, public: bool) -> ssl.SSLContext:
+@lru_cache(_CACHE_SIZE)
+def _cached_client_context(certificate: str, key: str, authority: str, public: bool) -> ssl.SSLContext:
+    """Build a TLS client context from PEM texts. `public` adds the system's CAs; without any CA, nothing is
+    verified.
+    """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     if authority:
         context.load_verify_locations(cadata=authority)
@@ -55,11 +66,12 @@ def _calling(certificate: str, key: str, authority: str, public: bool) -> ssl.SS
         context.load_default_certs()
     if not (authority or public):
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    return _showing(context, certificate, key) if certificate else context
+    return _load_certificate(context, certificate, key) if certificate else context
 
 
-def _showing(context: ssl.SSLContext, certificate: str, key: str) -> ssl.SSLContext:
-    context.load_cert_chain(_file(certificate, key).name)
+def _load_certificate(context: ssl.SSLContext, certificate: str, key: str) -> ssl.SSLContext:
+    """Make the context present this certificate and key (PEM), and return it."""
+    context.load_cert_chain(_pem_file(certificate, key).name)
     return context
 
 

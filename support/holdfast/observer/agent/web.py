@@ -26,12 +26,12 @@ from .incoming import BadHttp
 from .tls import Tls, calling
 
 TOO_MANY = 429
-CONNECT_S = 2.0  # for a connection, unless its client is a patient one
+CONNECT_S = 2.0  # the default connect timeout
 LONGEST_HEAD = 64 * 1024  # bytes
-_PIECE = 64 * 1024  # bytes that are read at once
+_CHUNK_BYTES = 64 * 1024  # bytes that are read at once
 _SPACED_NAME = re.compile(rb"\n([\w-]+)[ \t]+:")
-_ODD_NAME = re.compile(rb"\n(?![ \t]|[\w!#$%&'*+.^`|~-]+:)[^:\n]*:.*")
-_CODING = re.compile(rb"\ntransfer-encoding:(.*)", re.IGNORECASE)
+_INVALID_HEADER = re.compile(rb"\n(?![ \t]|[\w!#$%&'*+.^`|~-]+:)[^:\n]*:.*")
+_TRANSFER_ENCODING = re.compile(rb"\ntransfer-encoding:(.*)", re.IGNORECASE)
 
 Line = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
@@ -41,7 +41,9 @@ class Reply:
     """A response. Status 0: there was none; `error` says why, and `sent` whether the request may have arrived."""
 
     status: int
-    headers: Mapping[str, str] = field(default_factory=dict)  # names in lower case; see `_joined` for repeated ones
+    headers: Mapping[str, str] = field(
+        default_factory=dict
+    )  # names in lower case; see `_merge_headers` for repeated ones
     body: bytes = b""
     sent: bool = True
     error: str = ""
@@ -50,16 +52,16 @@ class Reply:
     timed_out: bool = False  # whether the request's own deadline has passed
 
     def json(self) -> Any:
-        """The JSON of the body, None when it holds none."""
+        """Return the parsed body, or None if it is not JSON."""
         try:
             return json.loads(reading.json_text(self))
         except (ValueError, RecursionError):
             return None
 
 
-def unread(why: str) -> Reply:
-    """Stands for a response that the observer cannot read."""
-    return Reply(0, error=f"holdfast cannot read the answer: {why}", failure=NetworkFailure.UNREADABLE)
+def unread(reason: str) -> Reply:
+    """Return a reply with status 0 that stands in for a response which the observer cannot read."""
+    return Reply(0, error=f"holdfast cannot read the response: {reason}", failure=NetworkFailure.UNREADABLE)
 
 
 async def exchange(
@@ -75,29 +77,33 @@ async def exchange(
     kept: deque[Line] | None = None,
     address: Callable[[str], str] = str,
 ) -> Reply:
-    """One request, within `within` seconds in all. Network and protocol errors are returned, not raised.
+    """Send one HTTP request, with a total timeout of `within` seconds. Network errors are returned, not raised.
 
     `sending_s` delays the request's last byte, as a slow client would. `kept` is a pool of keep-alive connections.
     `address` says where to connect for a host name.
     """
     loop = asyncio.get_running_loop()
-    end = loop.time() + within
+    deadline = loop.time() + within
     parts = urlsplit(url)
     host, port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
-    secure: dict[str, Any] = {}
+    tls_options: dict[str, Any] = {}
     if parts.scheme == "https":  # an Ingress controller chooses the certificate, and often the site, by SNI
-        named = next((value for name, value in headers.items() if name.lower() == "host"), parts.netloc)
-        name = (tls or {}).get("name") or urlsplit(f"//{named}").hostname
-        secure = {"ssl": calling(tls or {}), "server_hostname": name}
+        host_header = next((value for name, value in headers.items() if name.lower() == "host"), parts.netloc)
+        name = (tls or {}).get("name") or urlsplit(f"//{host_header}").hostname
+        tls_options = {"ssl": calling(tls or {}), "server_hostname": name}
     protocol = h11.Connection(h11.CLIENT, LONGEST_HEAD)
-    headers, keeps = headers if kept is None else {**headers, "connection": "keep-alive"}, False
+    if kept is not None:
+        headers = {**headers, "connection": "keep-alive"}
+    is_reusable = False
     try:
-        request = _request(protocol, method, url, headers, body)
+        request = _encode_request(protocol, method, url, headers, body)
     except (h11.LocalProtocolError, UnicodeError):  # their texts quote the header, which may be a secret
-        return Reply(0, sent=False, error="not sent: HTTP does not allow its method or one of its headers")
+        return Reply(0, sent=False, error="not sent: the request's method or one of its headers is not valid HTTP")
     try:
         async with asyncio.timeout(min(connect_within, within)):
-            reader, writer = _idle(kept) or await asyncio.open_connection(address(host), port, **secure)
+            reader, writer = _take_idle_connection(kept) or await asyncio.open_connection(
+                address(host), port, **tls_options
+            )
     except (OSError, TimeoutError) as error:
         return Reply(
             0,
@@ -108,7 +114,7 @@ async def exchange(
         )
     received, sent = Body(len(request)), False
     try:
-        async with asyncio.timeout_at(end):
+        async with asyncio.timeout_at(deadline):
             with received:
                 sent = True
                 if sending_s:
@@ -117,8 +123,8 @@ async def exchange(
                     request = request[-1:]
                 writer.write(request)
                 await writer.drain()
-                reply = await _reply(protocol, reader, received)
-            keeps = protocol.their_state is h11.DONE
+                reply = await _read_reply(protocol, reader, received)
+            is_reusable = protocol.their_state is h11.DONE
             return reply
     except NoRoom as error:
         return replace(unread(str(error)), sent=sent)
@@ -132,23 +138,26 @@ async def exchange(
             timed_out=is_own_timeout(error),
         )
     finally:
-        if keeps and kept is not None:
+        if is_reusable and kept is not None:
             kept.append((reader, writer))
         else:
             writer.transport.abort()  # no lingering: the next attempt has a connection of its own
 
 
-def _idle(kept: deque[Line] | None) -> Line | None:
-    """The oldest pooled connection that is still open."""
-    while kept:
-        reader, writer = kept.popleft()
+def _take_idle_connection(pool: deque[Line] | None) -> Line | None:
+    """Remove and return the oldest pooled connection that is still open, or None."""
+    while pool:
+        reader, writer = pool.popleft()
         if not (reader.at_eof() or writer.is_closing()):
             return reader, writer
         writer.transport.abort()
     return None
 
 
-def _request(protocol: h11.Connection, method: str, url: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
+def _encode_request(
+    protocol: h11.Connection, method: str, url: str, headers: Mapping[str, str], body: bytes | None
+) -> bytes:
+    """Return the bytes of an HTTP/1.1 request, with default headers added."""
     parts = urlsplit(url)
     target = quote((parts.path or "/") + (f"?{parts.query}" if parts.query else ""), string.punctuation)
     fields = {"host": parts.netloc, "user-agent": "holdfast", "accept": "application/json", "connection": "close"}
@@ -160,11 +169,12 @@ def _request(protocol: h11.Connection, method: str, url: str, headers: Mapping[s
     return head + (body or b"")
 
 
-async def _reply(protocol: h11.Connection, reader: asyncio.StreamReader, body: Body) -> Reply:
+async def _read_reply(protocol: h11.Connection, reader: asyncio.StreamReader, body: Body) -> Reply:
+    """Read a complete HTTP response into the buffer `body`, and decompress it."""
     status, headers = 0, dict[str, str]()
     while not isinstance(event := await _next_event(protocol, reader), h11.EndOfMessage):
         if isinstance(event, h11.Response):  # a 1xx before it is only an announcement
-            status, headers = event.status_code, _joined(event.headers)
+            status, headers = event.status_code, _merge_headers(event.headers)
         elif isinstance(event, h11.Data):
             body.expect(int(headers.get("content-length", 0)))
             await body.add(event.data)
@@ -173,54 +183,62 @@ async def _reply(protocol: h11.Connection, reader: asyncio.StreamReader, body: B
 
 
 async def _next_event(protocol: h11.Connection, reader: asyncio.StreamReader) -> object:
+    """Read until h11 has parsed its next event. Raises EOFError if truncated, and `BadHttp` if malformed."""
     closed = False
     try:
         while (event := protocol.next_event()) is h11.NEED_DATA:
             in_body = protocol.their_state is h11.SEND_BODY
-            piece = await reader.read(_PIECE) if in_body else _repaired(await _head(reader))
-            protocol.receive_data(piece)
-            closed = not piece
+            chunk = await reader.read(_CHUNK_BYTES) if in_body else _repair_head(await _read_head(reader))
+            protocol.receive_data(chunk)
+            closed = not chunk
     except h11.RemoteProtocolError as error:
         if closed:
             raise EOFError("the line was cut in the middle of the answer") from error
-        raise BadHttp(f"no HTTP answer: {str(error).partition(':')[0]}") from error  # the rest may quote a cookie
+        reason = str(error).partition(":")[0]  # the rest may quote a cookie
+        raise BadHttp(f"invalid HTTP response: {reason}") from error
     if event is h11.PAUSED:
-        raise BadHttp("no HTTP answer: the server has switched to another protocol")
+        raise BadHttp("invalid HTTP response: the server has switched to another protocol")
     return event
 
 
-async def _head(reader: asyncio.StreamReader) -> bytes:
+async def _read_head(reader: asyncio.StreamReader) -> bytes:
+    """Read a response's status line and headers, including the blank line after them."""
     head = b""
     try:
         while not head.endswith((b"\n\r\n", b"\n\n")):
             head += await reader.readuntil(b"\n")
             if len(head) > LONGEST_HEAD:
-                raise BadHttp("a head without end")
+                raise BadHttp("the response headers are too long")
     except asyncio.IncompleteReadError as error:
         raise EOFError("the line was cut") from error
     except asyncio.LimitOverrunError as error:
-        raise BadHttp("a head without end") from error
+        raise BadHttp("the response headers are too long") from error
     return head
 
 
-def _repaired(head: bytes) -> bytes:
-    """Mends what browsers accept and h11 refuses: odd header names, and any Transfer-Encoding but a single `chunked`.
+def _repair_head(head: bytes) -> bytes:
+    """Fix headers that browsers accept and h11 rejects: invalid names, and any Transfer-Encoding but one `chunked`.
 
     A gateway that copies its upstream's headers sends `chunked` twice, and older servers send `identity`.
     """
-    head = _ODD_NAME.sub(b"", _SPACED_NAME.sub(rb"\n\1:", head))
-    is_chunked = b"chunked" in b"".join(_CODING.findall(head)).lower()
-    return _CODING.sub(b"", head).replace(b"\n", b"\ntransfer-encoding: chunked\r\n" if is_chunked else b"\n", 1)
+    head = _INVALID_HEADER.sub(b"", _SPACED_NAME.sub(rb"\n\1:", head))
+    is_chunked = b"chunked" in b"".join(_TRANSFER_ENCODING.findall(head)).lower()
+    return _TRANSFER_ENCODING.sub(b"", head).replace(
+        b"\n", b"\ntransfer-encoding: chunked\r\n" if is_chunked else b"\n", 1
+    )
 
 
-def _joined(headers: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
-    """Joins the different values of a repeated header by commas; Set-Cookie gets a line for each cookie."""
+def _merge_headers(headers: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
+    """Return the headers as a dict. Repeated headers are joined with commas, except Set-Cookie, with newlines."""
     values: dict[str, list[str]] = {}
     for name, value in headers:
         values.setdefault(name.decode(), []).append(value.decode("latin-1"))
-    return {
-        name: "\n".join(lines)
-        if name == "set-cookie"
-        else ", ".join(lines if name == "content-encoding" else dict.fromkeys(lines))
-        for name, lines in values.items()
-    }
+    merged: dict[str, str] = {}
+    for header, lines in values.items():
+        if header == "set-cookie":
+            merged[header] = "\n".join(lines)
+        elif header == "content-encoding":  # a body may be compressed twice in the same way
+            merged[header] = ", ".join(lines)
+        else:
+            merged[header] = ", ".join(dict.fromkeys(lines))
+    return merged

@@ -1,6 +1,6 @@
-# One agent on each node that a profile needs, so that writers can run on either side of a cut. It stays wherever a node
-# is in trouble, asks for next to nothing, and carries no right on the cluster. Its nodes, its token and the digest of
-# its bundle are added to this.
+# One agent on each node that a profile needs, so that writers can run on either side of a network partition. It
+# tolerates all taints, requests few resources, and has no RBAC permissions. holdfast adds the node affinity, the token
+# and the digest of the code bundle.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -14,16 +14,16 @@ spec:
   template:
     metadata:
       labels: *labels
-      # In a mesh its probes pass the sidecar, but the API server and the janitor, which are in none, must reach it.
+      # In a mesh, probes go through the sidecar. The API server and the janitor are outside the mesh, and bypass it.
       annotations: {traffic.sidecar.istio.io/excludeInboundPorts: "8088", config.linkerd.io/skip-inbound-ports: "8088"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 2  # every line is in its file already
+      terminationGracePeriodSeconds: 2  # the journals are already on disk
       tolerations: [{operator: Exists}]
       nodeSelector: {kubernetes.io/os: linux}
       dnsConfig:
-        # A name server that was lost with a node answers nothing: ask the next one after a second.
+        # A DNS server on a lost node never responds, so retry after one second.
         options: [{name: ndots, value: "2"}, {name: timeout, value: "1"}, {name: attempts, value: "2"}]
       containers:
         - name: observer

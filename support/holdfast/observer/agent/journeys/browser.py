@@ -1,4 +1,4 @@
-"""One customer's client: builds the request of an action, follows redirects, and keeps cookies and lasting headers."""
+"""A simulated customer's HTTP client: builds requests, follows redirects, and keeps cookies and session headers."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ from .expectations import MOVED, Answer, Values
 from .links import IN_A_URL
 from .pages import Form
 
-_REDIRECTS = 10
-_PARSED = 64  # URLs that stay parsed: traffic asks for the same ones again and again
-_NAMES = 120  # characters of a form's fields in a message
-_PAUSE_S = 0.5  # after a 429 without Retry-After in seconds
-_CACHED = 16 * reading.MIB  # bytes of shared replies, beside the latest
-_OF_A_BODY = ("content-type", "content-encoding", "content-language")  # the headers that go where the body goes
-_PAGES, _ANYTHING = "text/html, */*;q=0.8", "application/json, */*;q=0.8"
+_MAX_REDIRECTS = 10
+_URL_CACHE_SIZE = 64  # traffic requests the same URLs repeatedly
+_FIELD_LIST_CHARS = 120  # limit for the list of a form's fields in a message
+_PAUSE_S = 0.5  # minimum wait after HTTP 429
+_CACHE_BYTES = 16 * reading.MIB  # for shared replies, not counting the newest
+_BODY_HEADERS = ("content-type", "content-encoding", "content-language")  # a redirect keeps them only with the body
+_ACCEPT_HTML, _ACCEPT_JSON = "text/html, */*;q=0.8", "application/json, */*;q=0.8"
 
 
 class Wrong(Exception):
-    """An answer with which the action cannot go on."""
+    """A response is not what the action expects. It carries descriptions of the expected and the actual response."""
 
     def __init__(self, expected: str, came: str, answer: Answer | None = None) -> None:
         super().__init__(expected, came)
@@ -44,7 +44,7 @@ class Wrong(Exception):
 
 @dataclass(frozen=True, slots=True)
 class _Request:
-    """For a public URL, with the action's own headers, whose names are in lower case."""
+    """A request for a public URL, with the action's headers (in lower case) but not yet those of the session."""
 
     method: str
     url: httpx.URL
@@ -54,147 +54,189 @@ class _Request:
 
 @dataclass(slots=True)
 class Browser:
-    """`site` has its public `url`, the `base` at which the observer reaches it, and other `hosts` that actions name.
+    """The HTTP client of one simulated customer.
 
-    Also the names of values that are `links`, the `files` to upload, and the `trust` in certificates.
+    `site` describes the website: its public `url`, the `base` URL at which the observer reaches it, other allowed
+    `hosts`, the names of kept values that are `links`, the `files` to upload, and the TLS settings in `trust`.
     """
 
     site: Mapping[str, Any]
     cookies: Cookies
-    headers: dict[str, str]  # for the website alone
-    until: float  # when it gives up, on the monotonic clock
-    patient: bool = True  # whether it asks again after a 429
-    wrote: bool = False  # whether a request that may change something has been sent, and not been refused
-    remark: str = ""  # about the last request, for the case that its answer is wrong
+    headers: dict[str, str]  # never sent to other hosts
+    until: float  # the deadline, on the monotonic clock
+    patient: bool = True  # whether to retry after HTTP 429
+    wrote: bool = False  # whether a request that may change data was sent and not rejected
+    remark: str = ""  # a hint about the last request, shown if its response is wrong
     cache: Cache | None = None
 
     async def ask(self, step: Mapping[str, Any], values: Values) -> Answer:
-        """The answer to one step's request. Raises Wrong and NoValue."""
+        """Send the request of one journey step, and return the response. Raises `Wrong` and `NoValue`."""
         self.remark = ""
         try:
-            request = await self._request(step, values)
-            answer = await self._fetch(request, step, follow=step["follow"], until=step["expect"]["status"])
-            answer.asked = str(request.url)
+            request = await self._build_request(step, values)
+            response = await self._fetch(request, step, follow=step["follow"], until=step["expect"]["status"])
+            response.asked = str(request.url)
             if self.cache is not None:
-                answer.document = self.cache.document_of(answer.reply)
-            if url := sign_in_pages.to_look_at(answer, step):
+                response.document = self.cache.document_of(response.reply)
+            if url := sign_in_pages.to_look_at(response, step):
                 with contextlib.suppress(Wrong):  # a host that no action names
-                    page = await self._fetch(_Request("GET", _url(url), {"accept": _PAGES}), step, follow=True)
-                    answer.behind = page.reply if 200 <= page.status < 500 else None
+                    page = await self._fetch(
+                        _Request("GET", _parse_url(url), {"accept": _ACCEPT_HTML}), step, follow=True
+                    )
+                    response.behind = page.reply if 200 <= page.status < 500 else None
         except (httpx.InvalidURL, ValueError) as error:  # their texts may quote a token
-            raise Wrong("a valid URL, also in a redirect", "one that is not") from error
-        if why := _obstacle(answer, step, values):
-            return Answer(answer.url, unread(why))
-        return answer
+            raise Wrong("a valid URL in the request and its redirects", "an invalid URL") from error
+        if reason := _unreadable_reason(response, step, values):
+            return Answer(response.url, unread(reason))
+        return response
 
-    def linked(self, name: str, value: Any, answer: Answer, where: Mapping[str, Any]) -> Any:
-        """A value to keep. One with which an action's target begins is a link, and relative to this answer."""
+    def linked(self, name: str, value: Any, response: Answer, source: Mapping[str, Any]) -> Any:
+        """Resolve an extracted value against the response's URL if a later action uses it as a link.
+
+        Other values are returned unchanged. `source` says from which part of the response the value was extracted.
+        """
         if name not in self.site.get("links", ()) or not isinstance(value, str):
             return value
-        in_body = not (where["header"] or where["cookie"] or where["json"])
-        is_page = in_body and "html" in answer.reply.headers.get("content-type", "")
+        in_body = not (source["header"] or source["cookie"] or source["json"])
+        is_page = in_body and "html" in response.reply.headers.get("content-type", "")
         try:
-            base = urljoin(answer.url, answer.page.base) if is_page else answer.url
-            return links.resolved(value, base, self.site["url"], in_html=is_page and not where["field"])
-        except ValueError:  # the action that uses it tells that it is no URL
+            base = urljoin(response.url, response.page.base) if is_page else response.url
+            return links.resolved(value, base, self.site["url"], in_html=is_page and not source["field"])
+        except ValueError:  # the action that uses the link will report it as invalid
             return value
 
-    async def _request(self, step: Mapping[str, Any], values: Values) -> _Request:
-        target = links.filled(step["target"], values, forms.query(_fields(_filled(step["query"], values))))
-        url = _url(urljoin(self.site["url"], target) if target[:1] != "/" else self.site["url"] + target)
-        own = {name.lower(): templates.text(one, values) for name, one in step["headers"].items()}
+    async def _build_request(self, step: Mapping[str, Any], values: Values) -> _Request:
+        """Build a step's request, with its placeholders filled in. For `submit`, this first fetches the
+        form's page.
+        """
+        target = links.filled(
+            step["target"], values, forms.query(_flatten_fields(_render_fields(step["query"], values)))
+        )
+        url = _parse_url(urljoin(self.site["url"], target) if target[:1] != "/" else self.site["url"] + target)
+        action_headers = {name.lower(): templates.text(template, values) for name, template in step["headers"].items()}
         if step["basic"]:
             basic = base64.b64encode(templates.text(step["basic"], values).encode()).decode()
-            (self.headers if self._is_home(url) else own)["authorization"] = f"Basic {basic}"
+            destination = self.headers if self._is_own_site(url) else action_headers
+            destination["authorization"] = f"Basic {basic}"
         files = forms.files_of(step, values, self.site.get("files", {}))
         if step["verb"] == "submit":
-            return await self._filled_in(_Request("GET", url, {"accept": _PAGES, **own}), step, values, files)
-        if files or (step["form"] and _is_multipart(own)):
-            kind, parts = forms.body([*_fields(_filled(step["form"], values)), *files], forms.MULTIPART)
-            return _Request(step["method"], url, {**own, "content-type": kind}, parts)  # it names the boundary
-        kind, body = _content(step, values)
-        return _Request(step["method"], url, {"content-type": kind, **own}, body)
+            return await self._build_form_request(
+                _Request("GET", url, {"accept": _ACCEPT_HTML, **action_headers}), step, values, files
+            )
+        if files or (step["form"] and _is_multipart(action_headers)):
+            content_type, parts = forms.body(
+                [*_flatten_fields(_render_fields(step["form"], values)), *files], forms.MULTIPART
+            )
+            return _Request(
+                step["method"], url, {**action_headers, "content-type": content_type}, parts
+            )  # it names the boundary
+        content_type, body = _encode_body(step, values)
+        return _Request(step["method"], url, {"content-type": content_type, **action_headers}, body)
 
-    async def _filled_in(
+    async def _build_form_request(
         self, request: _Request, step: Mapping[str, Any], values: Values, files: forms.Fields
     ) -> _Request:
-        page, given = await self._fetch(request, step, follow=True), _filled(step["form"], values)
-        named: dict[str, list[str]] = {name: [] for name, _ in files} | given
-        form = self._form_in(page, named, signs_in=step["signs_in"])
-        sent, origin = form.filled(named), "://".join(urlsplit(page.url)[:2])
-        enctype = forms.MULTIPART if _is_multipart(request.headers) else sent.enctype
-        if files and (sent.method, enctype) != ("POST", forms.MULTIPART):
-            raise Wrong(f"a form that posts {forms.MULTIPART}", "one that sends only the name of a file", page)
-        url = (urljoin(urljoin(page.url, page.page.base), sent.action) if sent.action else page.url).partition("#")[0]
-        fields = [(name, forms.File() if text is None else forms.as_typed(text)) for name, text in sent.fields]
+        """Fetch the page at `request`, fill in its form, and return the request that a browser would submit."""
+        page, given = await self._fetch(request, step, follow=True), _render_fields(step["form"], values)
+        inputs: dict[str, list[str]] = {name: [] for name, _ in files} | given
+        form = self._find_form(page, inputs, signs_in=step["signs_in"])
+        submission, origin = form.filled(inputs), "://".join(urlsplit(page.url)[:2])
+        enctype = forms.MULTIPART if _is_multipart(request.headers) else submission.enctype
+        if files and (submission.method, enctype) != ("POST", forms.MULTIPART):
+            raise Wrong(f"a form that posts {forms.MULTIPART}", "a form that sends only the name of a file", page)
+        url = page.url
+        if submission.action:
+            url = urljoin(urljoin(page.url, page.page.base), submission.action)
+        url = url.partition("#")[0]
+        fields = [(name, forms.File() if text is None else forms.as_typed(text)) for name, text in submission.fields]
         charset = reading.codec(form.charset.split()[0]) if form.charset.strip() else reading.charset_of(page.reply)
         charset = "utf-8" if charset.startswith("utf") else charset
-        own = request.headers if _url(url).netloc == request.url.netloc else {"accept": _PAGES}
-        headers = {"referer": quote(page.url, IN_A_URL) if url.startswith(f"{origin}/") else f"{origin}/", **own}
-        if sent.method != "POST":
-            return _Request("GET", _url(f"{url.partition('?')[0]}?{forms.query(fields, charset)}"), headers)
-        kind, body = forms.body([*fields, *files], enctype, charset)
-        return _Request("POST", _url(url), {"origin": origin, **headers, "content-type": kind}, body)
+        action_headers = request.headers if _parse_url(url).netloc == request.url.netloc else {"accept": _ACCEPT_HTML}
+        headers = {
+            "referer": quote(page.url, IN_A_URL) if url.startswith(f"{origin}/") else f"{origin}/",
+            **action_headers,
+        }
+        if submission.method != "POST":
+            return _Request("GET", _parse_url(f"{url.partition('?')[0]}?{forms.query(fields, charset)}"), headers)
+        content_type, body = forms.body([*fields, *files], enctype, charset)
+        return _Request("POST", _parse_url(url), {"origin": origin, **headers, "content-type": content_type}, body)
 
-    def _form_in(self, page: Answer, given: Mapping[str, list[str]], *, signs_in: bool) -> Form:
-        shown = page.status == 200 and (signs_in or not page.led_to_sign_in)
-        if shown and (why := reading.obstacle(page.reply, as_page=True)):
-            page, shown = Answer(page.url, unread(why)), False
-        if not (form := page.page.form_with(given) if shown and (given or not page.led_away) else None):
-            has = "; ".join(", ".join(sorted(one.names)) for one in page.page.forms if one.names)
-            came = f"{urlsplit(page.url).path} with forms of {has}" if page.status == 200 and has else str(page)
-            raise Wrong(f"a page with a form{' of ' if given else ''}{', '.join(given)}", came, page)
-        if odd := [name for name in given if name not in form.names]:  # a script of the page may add it
-            self.remark = f"the form has no field {', '.join(odd)}, only {', '.join(sorted(form.names))[:_NAMES]}; "
+    def _find_form(self, page: Answer, given: Mapping[str, list[str]], *, signs_in: bool) -> Form:
+        """Return the form on the page that best matches the given fields. Raises `Wrong` if there is none."""
+        is_usable = page.status == 200 and (signs_in or not page.led_to_sign_in)
+        if is_usable and (reason := reading.obstacle(page.reply, as_page=True)):
+            page, is_usable = Answer(page.url, unread(reason)), False
+        form = page.page.form_with(given) if is_usable and (given or not page.led_away) else None
+        if not form:
+            present = "; ".join(", ".join(sorted(other.names)) for other in page.page.forms if other.names)
+            if page.status == 200 and present:
+                actual = f"{urlsplit(page.url).path}, whose forms have the fields {present}"
+            else:
+                actual = str(page)
+            expected = "a page with a form"
+            if given:
+                expected += f" that has the fields {', '.join(given)}"
+            raise Wrong(expected, actual, page)
+        if missing := [name for name in given if name not in form.names]:  # a script on the page may add them
+            present = ", ".join(sorted(form.names))[:_FIELD_LIST_CHARS]
+            self.remark = f"the form has no field {', '.join(missing)}, only {present}; "
         return form
 
     async def _fetch(
         self, request: _Request, step: Mapping[str, Any], *, follow: bool, until: Collection[int] = ()
     ) -> Answer:
+        """Send a request, and return the last response. With `follow`, follow redirects up to a status in `until`."""
         first_path, led_to_sign_in = request.url.path.rstrip("/"), False
-        for _ in range(1 + _REDIRECTS):
-            answer = Answer(str(request.url), await self._deliver(step, request), private=step["signs_in"])
-            answer.led_to_sign_in, answer.led_away = led_to_sign_in, request.url.path.rstrip("/") != first_path
-            if not (follow and answer.status in MOVED and answer.location) or answer.status in until:
+        for _ in range(1 + _MAX_REDIRECTS):
+            response = Answer(str(request.url), await self._send_with_session(step, request), private=step["signs_in"])
+            response.led_to_sign_in = led_to_sign_in
+            response.led_away = request.url.path.rstrip("/") != first_path
+            if not (follow and response.status in MOVED and response.location) or response.status in until:
                 break
-            led_to_sign_in |= answer.asks_to_sign_in
-            request, answer.reply = _redirected(request, answer), replace(answer.reply, body=b"")
-        return answer
+            led_to_sign_in |= response.asks_to_sign_in
+            request, response.reply = _build_redirect_request(request, response), replace(response.reply, body=b"")
+        return response
 
-    def _is_home(self, url: httpx.URL) -> bool:
-        home = _url(self.site["url"])
+    def _is_own_site(self, url: httpx.URL) -> bool:
+        """Return whether the URL belongs to the website under test, including its HTTPS variant."""
+        home = _parse_url(self.site["url"])
         return url.netloc == home.netloc or (url.scheme, url.host, url.port) == ("https", home.host, None)
 
-    async def _deliver(self, step: Mapping[str, Any], request: _Request) -> Reply:
-        """Adds the session to a request for a public URL, and sends it to where the observer reaches that host."""
-        url, host, home = request.url, request.url.netloc.decode(), self._is_home(request.url)
-        named = {host, host if url.port else f"{host}:{443 if url.scheme == 'https' else 80}"}
-        if not home and named.isdisjoint(map(str.lower, self.site["hosts"])):
-            raise Wrong("an address of the website, or of a host that an action names", f"one of {host}")
-        headers = {"host": host, "accept": _ANYTHING, **(self.headers if home else {})}
-        headers["cookie"] = _merged(headers.get("cookie", ""), cookie_header(self.cookies, str(url)))
-        headers = {name: _in_a_header(value) for name, value in {**headers, **request.headers}.items() if value}
+    async def _send_with_session(self, step: Mapping[str, Any], request: _Request) -> Reply:
+        """Send one request with the session's cookies and headers, and store the cookies that the reply sets.
+
+        A request for the website's public URL goes to the address at which the observer reaches it.
+        """
+        url, host, home = request.url, request.url.netloc.decode(), self._is_own_site(request.url)
+        default_port = 443 if url.scheme == "https" else 80
+        spellings = {host, host if url.port else f"{host}:{default_port}"}
+        if not home and spellings.isdisjoint(map(str.lower, self.site["hosts"])):
+            raise Wrong("a URL on the website, or on a host that an action names", f"a URL on {host}")
+        headers = {"host": host, "accept": _ACCEPT_JSON, **(self.headers if home else {})}
+        headers["cookie"] = _merge_cookies(headers.get("cookie", ""), cookie_header(self.cookies, str(url)))
+        headers = {name: _encode_header_value(value) for name, value in {**headers, **request.headers}.items() if value}
         if request.body is None and request.method in ("POST", "PUT", "PATCH"):
             headers["content-length"] = "0"
         base = self.site["base"] if home else f"{url.scheme}://{host}"
-        sent = (base + quote(url.raw_path, IN_A_URL), request.method, headers, request.body)
-        wrote, self.wrote = self.wrote, self.wrote or request.method not in ("GET", "HEAD")
+        arguments = (base + quote(url.raw_path, IN_A_URL), request.method, headers, request.body)
+        wrote_before = self.wrote
+        self.wrote = wrote_before or request.method not in ("GET", "HEAD")
         if self.cache is None or request.method != "GET" or step["verb"] == "submit":
-            reply = await self._exchange(step, *sent, home=home)
+            reply = await self._exchange_with_retries(step, *arguments, home=home)
         else:
-            if (key := repr(sent)) not in self.cache:
-                self.cache[key] = asyncio.create_task(self._exchange(step, *sent, home=home))
-                self.cache[key].add_done_callback(partial(_trim, self.cache))
+            if (key := repr(arguments)) not in self.cache:
+                self.cache[key] = asyncio.create_task(self._exchange_with_retries(step, *arguments, home=home))
+                self.cache[key].add_done_callback(partial(_trim_cache, self.cache))
             reply = await self.cache[key]
         if not reply.sent:
             reply = replace(reply, error=f"{reply.error} ({urlsplit(base).netloc})")
         if not reply.sent or 400 <= reply.status < 500:
-            self.wrote = wrote
+            self.wrote = wrote_before
         for line in filter(None, reply.headers.get("set-cookie", "").split("\n")):
             store_cookie(self.cookies, str(url), line)
         return reply
 
-    async def _exchange(
+    async def _exchange_with_retries(
         self,
         step: Mapping[str, Any],
         url: str,
@@ -204,93 +246,110 @@ class Browser:
         *,
         home: bool,
     ) -> Reply:
+        """Send a request, retrying after HTTP 429 if that is enabled and time remains.
+
+        If it goes to the website under test (`home`), try each of its DNS names until the certificate matches one.
+        """
         within, connect_s = step["timeout_s"], step.get("connect_s") or CONNECT_S
         trust = self.site.get("trust") or {"home": {}, "others": {}, "names": []}
-        names = list(trust["names"]) if home and trust["names"][1:] else [""]  # those of a Service
+        names = list(trust["names"]) if home and len(trust["names"]) > 1 else [""]  # a Service has several DNS names
         while True:
-            left = max(0.001, min(within, self.until - time.monotonic()))
+            timeout = max(0.001, min(within, self.until - time.monotonic()))
             tls = {**trust["home" if home else "others"], "name": names[0]}
-            reply = await exchange(url, method, headers, body, left, connect_s, tls=tls)
+            reply = await exchange(url, method, headers, body, timeout, connect_s, tls=tls)
             if reply.failure == NetworkFailure.UNTRUSTED and (names := names[1:]):
                 continue
             if reply.status and tls["name"]:
-                trust["names"].sort(key=tls["name"].__ne__)  # it comes first from now on
-            asked = reply.headers.get("retry-after", "").strip()
-            pause = max(_PAUSE_S, float(asked) if asked.isdecimal() else 0.0)
+                trust["names"].sort(key=tls["name"].__ne__)  # try the working name first from now on
+            retry_after = reply.headers.get("retry-after", "").strip()
+            pause = max(_PAUSE_S, float(retry_after) if retry_after.isdecimal() else 0.0)
             if reply.status != TOO_MANY or not self.patient or time.monotonic() + pause + 1 > self.until:
                 return reply
             await asyncio.sleep(pause)
 
 
-@lru_cache(_PARSED)
-def _url(text: str) -> httpx.URL:
+@lru_cache(_URL_CACHE_SIZE)
+def _parse_url(text: str) -> httpx.URL:
     return httpx.URL(quote(text, IN_A_URL))
 
 
-def _redirected(request: _Request, answer: Answer) -> _Request:
-    """Any header of an action may hold a credential, so all stay with its host."""
-    method, there = links.redirected(request.method, answer.url, answer.status, answer.location)
-    if (url := _url(there)).scheme not in ("http", "https") or not url.host:
-        raise httpx.InvalidURL("it is not for HTTP")
-    same, headers = method == request.method, request.headers
+def _build_redirect_request(request: _Request, response: Answer) -> _Request:
+    """Return the request that follows a redirect. Custom headers may be credentials, so other hosts get none."""
+    method, location = links.redirected(request.method, response.url, response.status, response.location)
+    if (url := _parse_url(location)).scheme not in ("http", "https") or not url.host:
+        raise httpx.InvalidURL("the redirect's target is not an HTTP or HTTPS URL")
+    same_method, headers = method == request.method, request.headers
     if url.netloc != request.url.netloc:
-        headers = {"accept": _PAGES, **{name: headers[name] for name in _OF_A_BODY if name in headers}}
-    headers = {name: value for name, value in headers.items() if same or name not in _OF_A_BODY}
-    return _Request(method, url, headers, request.body if same else None)
+        headers = {"accept": _ACCEPT_HTML, **{name: headers[name] for name in _BODY_HEADERS if name in headers}}
+    headers = {name: value for name, value in headers.items() if same_method or name not in _BODY_HEADERS}
+    return _Request(method, url, headers, request.body if same_method else None)
 
 
-def _obstacle(answer: Answer, step: Mapping[str, Any], values: Values) -> str:
-    """Why the body cannot be read as the step needs it; empty if it can, or if the status says enough."""
-    expect, keeps = step["expect"], [one for one in step["keep"].values() if not (one["header"] or one["cookie"])]
-    may_have_errors = (answer.reply.coding or answer.document.mentions_errors) and graphql.is_sent_by(step, values)
-    as_json = bool(expect["json"] or may_have_errors or any(one["json"] for one in keeps))
-    is_read = as_json or keeps or expect["contains"] or expect["lacks"]
-    if not (is_read and (answer.status in expect["status"] or answer.status < 400)):
+def _unreadable_reason(response: Answer, step: Mapping[str, Any], values: Values) -> str:
+    """Return why the step cannot read the body, or an empty string if it can, or does not need the body."""
+    expect = step["expect"]
+    body_sources = [source for source in step["keep"].values() if not (source["header"] or source["cookie"])]
+    may_have_errors = (response.reply.coding or response.document.mentions_errors) and graphql.is_sent_by(step, values)
+    as_json = bool(expect["json"] or may_have_errors or any(source["json"] for source in body_sources))
+    is_read = as_json or body_sources or expect["contains"] or expect["lacks"]
+    if not (is_read and (response.status in expect["status"] or response.status < 400)):
         return ""
-    as_page, as_text = any(one["field"] for one in keeps), any(not one["json"] for one in keeps)
-    return answer.document.obstacle(as_text=as_text, as_json=as_json, as_page=as_page)
+    as_page = any(source["field"] for source in body_sources)
+    as_text = any(not source["json"] for source in body_sources)
+    return response.document.obstacle(as_text=as_text, as_json=as_json, as_page=as_page)
 
 
-def _trim(cache: MutableMapping[str, asyncio.Task[Reply]], latest: asyncio.Task[Reply]) -> None:
-    """Forgets the oldest replies that take too much memory."""
-    room = _CACHED
+def _trim_cache(cache: MutableMapping[str, asyncio.Task[Reply]], latest: asyncio.Task[Reply]) -> None:
+    """Evict the oldest replies until the cache is within its memory budget. `latest` is always kept."""
+    bytes_left = _CACHE_BYTES
     for key, task in reversed(list(cache.items())):
         if task is not latest and task.done() and not task.cancelled() and not task.exception():
-            room -= len(task.result().body)
-            if room < 0:
+            bytes_left -= len(task.result().body)
+            if bytes_left < 0:
                 del cache[key]
 
 
-def _merged(lasting: str, jar: str) -> str:
-    """The cookies of a lasting Cookie header and of the jar; the jar's replace those of the same name."""
+def _merge_cookies(session_header: str, jar: str) -> str:
+    """Merge two Cookie header values. The jar's cookies override those of the same name in the session's header."""
     names = {pair.partition("=")[0] for pair in jar.split("; ")}
-    pairs = [pair for pair in map(str.strip, lasting.split(";")) if pair.partition("=")[0] not in names]
+    pairs = [pair for pair in map(str.strip, session_header.split(";")) if pair.partition("=")[0] not in names]
     return "; ".join(filter(None, (*pairs, jar)))
 
 
-def _in_a_header(text: str) -> str:
-    """One line of UTF-8, as the characters that stand for its bytes."""
+def _encode_header_value(text: str) -> str:
+    """Make text safe for a header: drop line breaks, and send it as UTF-8 bytes if it does not fit into Latin-1."""
     return re.sub(r"[\r\n]", "", text if max(text, default="") <= "\xff" else text.encode().decode("latin-1"))
 
 
-def _filled(fields: Mapping[str, list[str]], values: Values) -> dict[str, list[str]]:
-    return {
-        templates.text(name, values): [templates.text(one, values) for one in many] for name, many in fields.items()
-    }
+def _render_fields(fields: Mapping[str, list[str]], values: Values) -> dict[str, list[str]]:
+    """Fill the placeholders in the names and values of form or query fields."""
+    rendered: dict[str, list[str]] = {}
+    for name_template, value_templates in fields.items():
+        name = templates.text(name_template, values)
+        rendered[name] = [templates.text(template, values) for template in value_templates]
+    return rendered
 
 
 def _is_multipart(headers: Mapping[str, str]) -> bool:
     return headers.get("content-type", "").lower().startswith(forms.MULTIPART)
 
 
-def _fields(filled: Mapping[str, list[str]]) -> forms.Fields:
-    return [(name, one) for name, many in filled.items() for one in many]
+def _flatten_fields(fields: Mapping[str, list[str]]) -> forms.Fields:
+    """Return one (name, value) pair for each value of each field."""
+    pairs: list[tuple[str, str]] = []
+    for name, values in fields.items():
+        pairs += [(name, value) for value in values]
+    return pairs
 
 
-def _content(step: Mapping[str, Any], values: Values) -> tuple[str, bytes | None]:
-    """Returns the content type of a step's body, and that body."""
+def _encode_body(step: Mapping[str, Any], values: Values) -> tuple[str, bytes | None]:
+    """Return the content type and body of a step's request, or `("", None)` if it has no body."""
     if step["json"] is not None:
         return "application/json", exact.dumps(templates.tree(step["json"], values)).encode()
     if step["text"] is not None:
         return "text/plain; charset=utf-8", templates.text(step["text"], values).encode()
-    return forms.body(_fields(_filled(step["form"], values)), forms.URL_ENCODED) if step["form"] else ("", None)
+    return (
+        forms.body(_flatten_fields(_render_fields(step["form"], values)), forms.URL_ENCODED)
+        if step["form"]
+        else ("", None)
+    )

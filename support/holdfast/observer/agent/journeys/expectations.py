@@ -1,4 +1,4 @@
-"""Compares an answer with what an action expects of it, and finds the values that the action keeps."""
+"""Checks a response against an action's `expect`, and extracts the values in its `keep`."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal, InvalidOperation
 from functools import cached_property
+from itertools import chain
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
@@ -16,26 +17,27 @@ from .documents import Document
 from .pages import Page
 
 MOVED = sign_in_pages.MOVED
-_TOLD = 256 * 1024  # bytes of an answer from which a message is cut
-_MOST_SHOWN = 20  # of the values that a path finds
-_OF_ALL = ("not", "at_least", "at_most")  # hold for all that a path finds; the others for one of them
+_EXCERPT_SOURCE_BYTES = 256 * 1024
+_MOST_SHOWN = 20  # matches or errors in one message
+_ALL_MUST_MATCH = ("not", "at_least", "at_most")  # for the other operators, one match of the path is enough
 Values = Mapping[str, Any]
-Difference = tuple[str, str]  # what was expected, and what came
+Difference = tuple[str, str]  # (expected, actual)
 
 
 class Answer:
-    """A reply to the request for this URL. `private`: it may hold credentials that nobody has named yet."""
+    """The response to a journey step. If `private`, it may have credentials that are not yet known for redaction."""
 
     def __init__(self, url: str, reply: Reply, *, private: bool = False) -> None:
         self.url, self.reply, self.status, self.private = url, reply, reply.status, private
         self.led_away = False  # whether redirects have led here from another path
-        self.led_to_sign_in = False  # whether a redirect on the way here asked for that
-        self.turned_away = False  # whether it has failed a step as the sign-in page
-        self.asked = url  # before any redirect
-        self.behind: Reply | None = None  # the page to which it redirects, if that was looked at
+        self.led_to_sign_in = False  # whether one of those redirects asked the customer to sign in
+        self.turned_away = False  # whether a step has failed because this is the sign-in page
+        self.asked = url  # the requested URL, before any redirect
+        self.behind: Reply | None = None  # the page to which it redirects, if that was fetched
 
     @cached_property
     def document(self) -> Document:
+        """The lazily parsed body."""
         return Document(self.reply)
 
     @property
@@ -48,35 +50,37 @@ class Answer:
 
     @cached_property
     def errors(self) -> list[Any]:
-        """Those that it reports in the manner of GraphQL, under a status of success."""
+        """The GraphQL errors in a 2xx response."""
         return self.document.errors if 200 <= self.status < 300 else []
 
     @property
     def page(self) -> Page:
+        """The body, parsed as HTML."""
         return self.document.page
 
     @property
     def location(self) -> str:
+        """The Location header, or an empty string."""
         return self.reply.headers.get("location", "")
 
     @property
     def asks_to_sign_in(self) -> bool:
-        """Whether it redirects to a page that is to lead back here, as in /login?next=/orders."""
-        here, back = urlsplit(self.url).path, parse_qsl(urlsplit(self.location).query)
-        return self.status in MOVED and any(one.partition("?")[0].endswith(here) for _, one in back)
+        """Whether this is a redirect with a return URL to the requested page, as in /login?next=/orders."""
+        path, parameters = urlsplit(self.url).path, parse_qsl(urlsplit(self.location).query)
+        return self.status in MOVED and any(value.partition("?")[0].endswith(path) for _, value in parameters)
 
     @property
     def is_sign_in(self) -> bool:
-        """Whether a page that asks for a password has come, or is to come, in the place of what was asked for."""
-        led = self.asks_to_sign_in or self.led_to_sign_in or (self.led_away and self.page.asks_for_password)
-        return led or self.turned_away or graphql.asks_to_sign_in(self.errors)
+        """Whether the website demands a sign-in instead of serving the request: by page, redirect or GraphQL error."""
+        redirected = self.asks_to_sign_in or self.led_to_sign_in or (self.led_away and self.page.asks_for_password)
+        return redirected or self.turned_away or graphql.asks_to_sign_in(self.errors)
 
     def has(self, text: str) -> bool:
-        """See reading.shows."""
+        """Return whether the body contains the text, ignoring HTML tags, escapes and differences in white space."""
         return self.document.has(text)
 
     def at(self, path: str, values: Values) -> list[Any] | None:
-        """What a JSONPath finds; None when it cannot be asked of this answer."""
+        """Return the matches of a JSONPath, whose placeholders `values` fill, or None if it cannot be evaluated."""
         return self.document.at(path, values)
 
     def __str__(self) -> str:
@@ -84,120 +88,177 @@ class Answer:
             return self.reply.error
         if self.status in MOVED:  # a sign-in puts secrets into the query
             return f"status {self.status}, a redirect to {self.location.partition('?')[0]}"
-        start = reading.beginning(self.reply, _TOLD)
+        start = reading.beginning(self.reply, _EXCERPT_SOURCE_BYTES)
         is_page = start.lstrip().startswith("<")
-        told = self.page.text if is_page else " ".join(start.split())
+        summary = self.page.text if is_page else " ".join(start.split())
         if self.private and self.status < 400 and not is_page:
-            told = f"JSON with the keys {', '.join(self.json)}" if isinstance(self.json, dict) else ""
-        return f"status {self.status}: {told}" if told else f"status {self.status}"
+            summary = f"JSON with the keys {', '.join(self.json)}" if isinstance(self.json, dict) else ""
+        return f"status {self.status}: {summary}" if summary else f"status {self.status}"
 
 
-def differences(answer: Answer, step: Mapping[str, Any], values: Values) -> Iterator[Difference]:
-    """Raises NoValue."""
+def differences(response: Answer, step: Mapping[str, Any], values: Values) -> Iterator[Difference]:
+    """Yield (expected, actual) for each expectation of the step that the response does not meet.
+
+    Raises `NoValue` if a placeholder has no value.
+    """
     expect = step["expect"]
     if statuses := expect["status"]:
-        wanted, right = f"status {' or '.join(map(str, statuses))}", answer.status in statuses
+        expected, is_met = f"status {' or '.join(map(str, statuses))}", response.status in statuses
     elif step["verb"] == "submit" and not step["follow"]:
-        wanted = "a redirect, as after a form that was accepted; else name its `status`"
-        right = answer.status in MOVED and not answer.asks_to_sign_in
+        expected = "a redirect, which shows that the form was accepted (set `status` to expect something else)"
+        is_met = response.status in MOVED and not response.asks_to_sign_in
     else:
-        wanted, right = "a status from 200 to 299", 200 <= answer.status < 300
-    if not right:
-        yield wanted, str(answer)
-    if step["writes"] and answer.asks_to_sign_in and not step["signs_in"]:
-        yield "a redirect, as after something that was accepted", str(answer)
-    if sign_in_pages.turns_away(answer, step):
-        answer.turned_away = True
-        page = f"{'a redirect to ' if answer.led_away else ''}{urlsplit(answer.url).path}, which asks to sign in"
-        told = str(answer) if answer.status in MOVED else page
-        key = "`headers: {Location: ...}`" if answer.status in MOVED else "a text of its form by `contains`"
-        yield f"not to be asked to sign in; if that is right, expect {key}", told
-    if answer.errors and graphql.is_sent_by(step, values) and not _expects_errors(answer, step, values):
-        messages = (one.get("message", one) if isinstance(one, dict) else one for one in answer.errors[:_MOST_SHOWN])
-        told = "; ".join(dict.fromkeys(map(templates.as_text, messages)))
-        yield "no GraphQL errors; if they are right, expect them at $.errors", f"status {answer.status}: {told}"
-    if answer.status == 200 and not answer.reply.coding and graphql.is_unanswered(step, values, answer.reply.body):
-        yield "an answer of GraphQL, with `data`", str(answer)
-    for key, has in (("contains", True), ("lacks", False)):
-        for text in (templates.text(one, values) for one in expect[key]):
-            if answer.has(text) != has:
-                yield f'an answer {"with" if has else "without"} "{text}"', str(answer)
+        expected, is_met = "a status from 200 to 299", 200 <= response.status < 300
+    if not is_met:
+        yield expected, str(response)
+    if step["writes"] and response.asks_to_sign_in and not step["signs_in"]:
+        yield "a redirect that confirms the write, not one to the sign-in page", str(response)
+    if sign_in_pages.turns_away(response, step):
+        response.turned_away = True
+        yield _describe_sign_in_demand(response)
+    if response.errors and graphql.is_sent_by(step, values) and not _expects_errors(response, step, values):
+        errors = response.errors[:_MOST_SHOWN]
+        messages = (error.get("message", error) if isinstance(error, dict) else error for error in errors)
+        summary = "; ".join(dict.fromkeys(map(templates.as_text, messages)))
+        yield "no GraphQL errors; if they are intended, expect them at $.errors", f"status {response.status}: {summary}"
+    if (
+        response.status == 200
+        and not response.reply.coding
+        and graphql.is_unanswered(step, values, response.reply.body)
+    ):
+        yield "a GraphQL response with `data`", str(response)
+    yield from _content_differences(response, expect, values)
+
+
+def _describe_sign_in_demand(response: Answer) -> Difference:
+    """Return (expected, actual) for a response that unexpectedly asks the customer to sign in."""
+    if response.status in MOVED:
+        actual = str(response)
+        expectation = "`headers: {Location: ...}`"
+    else:
+        actual = f"{urlsplit(response.url).path}, which asks to sign in"
+        if response.led_away:
+            actual = f"a redirect to {actual}"
+        expectation = "a text of the sign-in form with `contains`"
+    return f"not to be asked to sign in; if that is intended, expect {expectation}", actual
+
+
+def _content_differences(response: Answer, expect: Mapping[str, Any], values: Values) -> Iterator[Difference]:
+    """Yield (expected, actual) for each unmet expectation about the response's text, headers or JSON."""
+    for key, must_contain, preposition in (("contains", True, "with"), ("lacks", False, "without")):
+        for template in expect[key]:
+            text = templates.text(template, values)
+            if response.has(text) != must_contain:
+                yield f'a response {preposition} "{text}"', str(response)
     for name, template in expect["headers"].items():
-        text, came = templates.text(template, values), answer.reply.headers.get(name.lower())
-        if came is None or (text not in came and text.encode().decode("latin-1") not in came):
-            shown = "no such header" if came is None else "another" if "cookie" in name.lower() else came.split("?")[0]
-            yield f'the header {name} with "{text}"', shown
+        text = templates.text(template, values)
+        header = response.reply.headers.get(name.lower())
+        if header is None:
+            yield f'the header {name} with "{text}"', "no such header"
+        elif text not in header and text.encode().decode("latin-1") not in header:
+            # Cookies and query strings may hold secrets.
+            actual = "another value" if "cookie" in name.lower() else header.split("?")[0]
+            yield f'the header {name} with "{text}"', actual
     for path, template in expect["json"].items():
-        yield from _at_path(answer, path, template if isinstance(template, dict) else {"equals": template}, values)
+        yield from _at_path(response, path, template if isinstance(template, dict) else {"equals": template}, values)
 
 
-def _expects_errors(answer: Answer, step: Mapping[str, Any], values: Values) -> bool:
-    """Whether a path or a text of the action finds something in them. A text does not excuse a write's."""
-    errors, data = {"errors": answer.errors}, answer.json.get("data") if isinstance(answer.json, dict) else None
-    paths = (re.sub(r"^\$\[(\d+|\*)\]", "$", one) for one in step["expect"]["json"])  # of a batch
+def _expects_errors(response: Answer, step: Mapping[str, Any], values: Values) -> bool:
+    """Return whether the step expects the response's GraphQL errors, by a JSONPath or a `contains` text.
+
+    For a step that confirms a write, only a JSONPath counts.
+    """
+    errors = {"errors": response.errors}
+    data = response.json.get("data") if isinstance(response.json, dict) else None
+    paths = (re.sub(r"^\$\[(\d+|\*)\]", "$", path) for path in step["expect"]["json"])  # drop a batch's index
     if any(json_paths.find(path, errors, values) for path in paths):
         return True
-    texts = (templates.text(one, values) for one in step["expect"]["contains"] if not templates.is_whole(one))
-    said = [(one.get("message"), one.get("extensions")) if isinstance(one, dict) else (one,) for one in answer.errors]
-    shown, other = " ".join(templates.as_text(one) for parts in said for one in parts if one), templates.as_text(data)
-    return not step["confirms"] and any(text in shown and text not in other for text in texts)
+    texts = (templates.text(text, values) for text in step["expect"]["contains"] if not templates.is_whole(text))
+    details: list[Any] = []
+    for error in response.errors:
+        details += [error.get("message"), error.get("extensions")] if isinstance(error, dict) else [error]
+    error_text = " ".join(templates.as_text(detail) for detail in details if detail)
+    data_text = templates.as_text(data)
+    return not step["confirms"] and any(text in error_text and text not in data_text for text in texts)
 
 
-def _at_path(answer: Answer, path: str, wanted: Values, values: Values) -> Iterator[Difference]:
-    found = (asked := answer.at(path, values)) or []
-    is_list = len(found) == 1 and isinstance(found[0], list | None) and not re.search(r"[*?]|\.\.", path)
-    for how, template in wanted.items():
-        value = (
-            templates.text(str(template), values, re.escape) if how == "matches" else templates.tree(template, values)
-        )
-        number = len(found[0] or ()) if is_list else len(found)
-        if asked is None:
-            right = False
-        elif how in ("count", "exists"):
-            right = _same(number, value) if how == "count" else bool(found) == value
-        elif how in ("equals", "contains") and isinstance(found, json_paths.Found):
-            likely = found.like(value) if not isinstance(value, list) else []
-            right = any(_COMPARE[how](one, value) for some in (likely, found) for one in some)
+def _at_path(response: Answer, path: str, expected: Values, values: Values) -> Iterator[Difference]:
+    """Yield (expected, actual) for each condition, such as `{"at_least": 3}`, that a JSONPath's matches fail."""
+    evaluated = response.at(path, values)
+    matches = evaluated or []
+    is_list = len(matches) == 1 and isinstance(matches[0], list | None) and not re.search(r"[*?]|\.\.", path)
+    for operator, template in expected.items():
+        value: Any
+        if operator == "matches":
+            value = templates.text(str(template), values, re.escape)
         else:
-            right = bool(found) and (all if how in _OF_ALL else any)(_COMPARE[how](one, value) for one in found)
-        if not right:
-            shown = "another value" if answer.private else ", ".join(map(_shown, found[:_MOST_SHOWN]))
-            there = shown if found else f"nothing there; {answer}"
-            yield f"{path} {how.replace('_', ' ')} {_shown(value)}", f"{number}" if how == "count" and found else there
+            value = templates.tree(template, values)
+        count = len(matches[0] or ()) if is_list else len(matches)
+        if evaluated is None:
+            is_met = False
+        elif operator in ("count", "exists"):
+            is_met = _loosely_equal(count, value) if operator == "count" else bool(matches) == value
+        elif operator in ("equals", "contains") and isinstance(matches, json_paths.Found):
+            likely = matches.like(value) if not isinstance(value, list) else []
+            is_met = any(_COMPARE[operator](match, value) for match in chain(likely, matches))
+        else:
+            quantifier = all if operator in _ALL_MUST_MATCH else any
+            is_met = bool(matches) and quantifier(_COMPARE[operator](match, value) for match in matches)
+        if not is_met:
+            actual = str(count) if operator == "count" and matches else _describe_matches(response, matches)
+            yield f"{path} {operator.replace('_', ' ')} {_format_json(value)}", actual
 
 
-def kept(answer: Answer, where: Mapping[str, Any], values: Values, cookies: Mapping[str, str]) -> Any:
-    """The value that stands there; None when there is none. Raises NoValue."""
-    found: Any
-    if where["json"]:
-        found = exact.for_travel(next(iter(answer.at(where["json"], values) or ()), None))
-    elif where["header"] or where["cookie"]:
-        found = cookies.get(where["cookie"]) if where["cookie"] else answer.reply.headers.get(where["header"].lower())
-    elif where["field"]:
-        found = answer.page.named.get(where["field"])
+def _describe_matches(response: Answer, matches: list[Any]) -> str:
+    """Format a JSONPath's matches for a failure message, hiding them if they may be credentials."""
+    if not matches:
+        return f"nothing at that path; {response}"
+    if response.private:
+        return "another value"
+    return ", ".join(map(_format_json, matches[:_MOST_SHOWN]))
+
+
+def kept(response: Answer, source: Mapping[str, Any], values: Values, cookies: Mapping[str, str]) -> Any:
+    """Extract a value for later steps, from the JSONPath, header, cookie, form field or regex that `source` names.
+
+    Return None if the response has no such value. Raises `NoValue` if a placeholder has no value.
+    """
+    value: Any
+    if source["json"]:
+        value = exact.for_travel(next(iter(response.at(source["json"], values) or ()), None))
+    elif source["header"] or source["cookie"]:
+        value = (
+            cookies.get(source["cookie"]) if source["cookie"] else response.reply.headers.get(source["header"].lower())
+        )
+    elif source["field"]:
+        value = response.page.named.get(source["field"])
     else:
-        found = answer.text
-    if found is not None and where["regex"]:
-        pattern, text = templates.text(where["regex"], values, re.escape), templates.as_text(found)
-        match = re.search(pattern, text) or (re.search(pattern, _decoded(text)) if where["cookie"] else None)
-        found = match and match[1 if match.re.groups else 0]
-    if found and where["cookie"] and not where["raw"]:
-        found = _decoded(found)
-    return None if found == "" and not where["field"] else found  # or DELETE /orders/{order} would mean all orders
+        value = response.text
+    if value is not None and source["regex"]:
+        pattern, text = templates.text(source["regex"], values, re.escape), templates.as_text(value)
+        match = re.search(pattern, text)
+        if not match and source["cookie"]:
+            match = re.search(pattern, _decode_cookie(text))
+        if not match:
+            return None
+        value = match[1 if match.re.groups else 0]
+    if value and source["cookie"] and not source["raw"]:
+        value = _decode_cookie(value)
+    return None if value == "" and not source["field"] else value  # or DELETE /orders/{order} would mean all orders
 
 
-def _decoded(cookie: str) -> str:
-    """As the scripts of a page read it; one that is no percent-encoded text stays as it is."""
+def _decode_cookie(cookie: str) -> str:
+    """Percent-decode a cookie's value, as a page's scripts do. Leave it unchanged if the result is not printable."""
     text = unquote(cookie, errors="surrogateescape")
     return text if text.isprintable() else cookie
 
 
-def _shown(value: Any) -> str:
+def _format_json(value: Any) -> str:
     return exact.dumps(value, ensure_ascii=False)
 
 
-def _number(value: Any) -> Decimal | None:
-    """Prices come as texts, such as "19.90"."""
+def _to_decimal(value: Any) -> Decimal | None:
+    """Convert a number or a numeric string, such as the price "19.90". Return None for anything else."""
     try:
         number = None if isinstance(value, bool) else exact.decimal(templates.as_text(value))
     except (InvalidOperation, ValueError):
@@ -205,33 +266,35 @@ def _number(value: Any) -> Decimal | None:
     return number if number is not None and number.is_finite() else None
 
 
-def _same(found: Any, wanted: Any) -> bool:
-    """A number, true and false equal the text that spells them; true is not 1."""
-    if {type(found), type(wanted)} == {bool, str}:
-        return templates.as_text(found) == templates.as_text(wanted)
-    if exact.digits(found) or exact.digits(wanted):
-        return _number(found) == _number(wanted)
-    if isinstance(wanted, dict | list):
-        return bool(found == exact.parsed(exact.dumps(wanted)))
-    return bool(found == wanted)
+def _loosely_equal(actual: Any, expected: Any) -> bool:
+    """Compare two JSON values. A number or boolean equals the string that spells it, but true does not equal 1."""
+    if {type(actual), type(expected)} == {bool, str}:
+        return templates.as_text(actual) == templates.as_text(expected)
+    if exact.digits(actual) or exact.digits(expected):
+        return _to_decimal(actual) == _to_decimal(expected)
+    if isinstance(expected, dict | list):
+        return bool(actual == exact.parsed(exact.dumps(expected)))
+    return bool(actual == expected)
 
 
-def _in_order(less: Any, more: Any) -> bool:
-    low, high = _number(less), _number(more)
+def _is_at_most(value: Any, limit: Any) -> bool:
+    """Return whether both are numeric and `value <= limit`."""
+    low, high = _to_decimal(value), _to_decimal(limit)
     return low is not None and high is not None and low <= high
 
 
-def _contains(found: Any, wanted: Any) -> bool:
-    if isinstance(found, list):
-        return any(_same(one, wanted) for one in found)
-    return templates.as_text(wanted) in templates.as_text(found)
+def _contains(actual: Any, expected: Any) -> bool:
+    """Return whether `expected` is an element of a list, or a substring of any other value's text."""
+    if isinstance(actual, list):
+        return any(_loosely_equal(item, expected) for item in actual)
+    return templates.as_text(expected) in templates.as_text(actual)
 
 
 _COMPARE: Mapping[str, Callable[[Any, Any], bool]] = {
-    "equals": _same,
-    "not": lambda found, wanted: not _same(found, wanted),
+    "equals": _loosely_equal,
+    "not": lambda actual, expected: not _loosely_equal(actual, expected),
     "contains": _contains,
-    "matches": lambda found, wanted: bool(re.search(wanted, templates.as_text(found))),
-    "at_least": lambda found, wanted: _in_order(wanted, found),
-    "at_most": _in_order,
+    "matches": lambda actual, expected: bool(re.search(expected, templates.as_text(actual))),
+    "at_least": lambda actual, expected: _is_at_most(expected, actual),
+    "at_most": _is_at_most,
 }

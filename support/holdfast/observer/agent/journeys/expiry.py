@@ -1,4 +1,4 @@
-"""Reads for how long the credentials of a sign-in last, where the website announces that."""
+"""Finds out when the credentials of a sign-in expire, from JSON fields, JWTs and cookies."""
 
 from __future__ import annotations
 
@@ -14,57 +14,74 @@ from typing import Any
 from .cookies import Cookies
 from .expectations import Answer
 
-SHORTEST_S = 2.0  # of a lifetime that is renewed: a smaller number most likely means hours or days
+SHORTEST_S = 2.0  # a shorter lifetime is not renewed: its unit is most likely hours or days
 
-_KEY = re.compile(r"(?:access)?(?:token)?expir(?:es|y|ation|e)(in|at|on|)(?:seconds|s)?")
+_EXPIRY_KEY = re.compile(r"(?:access)?(?:token)?expir(?:es|y|ation|e)(in|at|on|)(?:seconds|s)?")
 _JWT = re.compile(r"eyJ[\w-]+\.(eyJ[\w-]+)", re.ASCII)
 _DEPTH = 2  # of objects around the key, as in GraphQL's {"data": {"signIn": ...}}
-_EPOCH_S, _EPOCH_MS = 1e9, 1e12  # from which a number is a moment
+_EPOCH_S, _EPOCH_MS = 1e9, 1e12  # larger numbers are Unix timestamps, in seconds or milliseconds
 _SHORTEST_COOKIE = 8  # characters; shorter ones are settings
 
 
-def lifetime(answer: Answer, tokens: Iterable[Any], cookies: Cookies, now: float) -> tuple[float, str]:
-    """Seconds from `now`, 0 if nothing is announced; and the name of the cookie, if it is a cookie that ends then."""
-    in_jar = (pair for jar in cookies.values() for pair in jar.items())
-    told = [(one, "") for one in (*_in_json(answer.json, now), *_of_jwts(str([*tokens]), now))]
-    told += [(one, name) for name, value in in_jar for one in _of_jwts(value, now)]
-    ahead = [one for one in told if one[0] > 0] or _of_cookies(answer.reply.headers.get("set-cookie", ""), now)
-    return min(ahead, key=lambda one: (one[0] < SHORTEST_S, one), default=(0.0, ""))
+def lifetime(response: Answer, tokens: Iterable[Any], cookies: Cookies, now: float) -> tuple[float, str]:
+    """Return the seconds until a sign-in's first credential expires, and its name if it is a cookie.
+
+    Return `(0, "")` if the website states no expiry.
+    """
+    lifetimes = [
+        (seconds, "") for seconds in (*_json_lifetimes(response.json, now), *_jwt_lifetimes(str([*tokens]), now))
+    ]
+    for jar in cookies.values():
+        for name, value in jar.items():
+            lifetimes += [(seconds, name) for seconds in _jwt_lifetimes(value, now)]
+    unexpired = [(seconds, name) for seconds, name in lifetimes if seconds > 0]
+    if not unexpired:
+        unexpired = _cookie_lifetimes(response.reply.headers.get("set-cookie", ""), now)
+    return min(unexpired, key=lambda entry: (entry[0] < SHORTEST_S, entry), default=(0.0, ""))
 
 
-def _in_json(part: Any, now: float, depth: int = _DEPTH) -> Iterator[float]:
-    for key, value in part.items() if isinstance(part, dict) else ():
-        if _KEY.fullmatch(re.sub(r"[_.-]", "", key.lower())):
+def _json_lifetimes(part: Any, now: float, depth: int = _DEPTH) -> Iterator[float]:
+    """Yield the remaining seconds from each field such as `expires_in`, searching `depth` levels of nested objects."""
+    if not isinstance(part, dict):
+        return
+    for key, value in part.items():
+        if _EXPIRY_KEY.fullmatch(re.sub(r"[_.-]", "", key.lower())):
             with contextlib.suppress(ValueError, OverflowError):
-                yield _seconds(str(value), now)
+                yield _parse_lifetime(str(value), now)
         elif depth:
-            yield from _in_json(value, now, depth - 1)
+            yield from _json_lifetimes(value, now, depth - 1)
 
 
-def _seconds(told: str, now: float) -> float:
-    if not re.fullmatch(r"[\d.]{1,20}", told):
-        return datetime.fromisoformat(told).timestamp() - now
-    number = float(told)
-    return number if number < _EPOCH_S else (number if number < _EPOCH_MS else number / 1000) - now
+def _parse_lifetime(expiry: str, now: float) -> float:
+    """Return the remaining seconds, given a duration, a Unix timestamp (seconds or milliseconds) or an ISO date."""
+    if not re.fullmatch(r"[\d.]{1,20}", expiry):
+        return datetime.fromisoformat(expiry).timestamp() - now
+    number = float(expiry)
+    if number < _EPOCH_S:
+        return number
+    timestamp = number if number < _EPOCH_MS else number / 1000
+    return timestamp - now
 
 
-def _of_jwts(text: str, now: float) -> Iterator[float]:
-    """By the issuer's clock, too: ours may differ."""
+def _jwt_lifetimes(text: str, now: float) -> Iterator[float]:
+    """Yield the lifetime of each JWT in the text, both from `now` and from its issue time, since clocks may differ."""
     for payload in _JWT.findall(text):
         with contextlib.suppress(ValueError, KeyError, TypeError, OverflowError):
             claims = json.loads(base64.urlsafe_b64decode(f"{payload}=="))
             yield from (float(claims["exp"]) - since for since in (now, float(claims.get("iat", now))))
 
 
-def _of_cookies(set_cookie: str, now: float) -> list[tuple[float, str]]:
-    """Where some are HttpOnly, the session is among these."""
-    lines, found = set_cookie.split("\n"), list[tuple[float, str]]()
-    for line in [one for one in lines if "httponly" in one.lower()] or lines:
+def _cookie_lifetimes(set_cookie: str, now: float) -> list[tuple[float, str]]:
+    """Return (remaining seconds, name) for likely session cookies. If some are HttpOnly, only those count."""
+    lines, lifetimes = set_cookie.split("\n"), list[tuple[float, str]]()
+    for line in [header for header in lines if "httponly" in header.lower()] or lines:
         name, _, value = line.partition(";")[0].partition("=")
-        age, until = (
-            re.search(rf";\s*{key}", line, re.IGNORECASE) for key in (r"max-age=(\d{1,12})", "expires=([^;]+)")
-        )
-        seconds = float(age[1]) if age else (http2time(until[1]) or now) - now if until else 0.0
+        if max_age := re.search(r";\s*max-age=(\d{1,12})", line, re.IGNORECASE):
+            seconds = float(max_age[1])
+        elif expires := re.search(r";\s*expires=([^;]+)", line, re.IGNORECASE):
+            seconds = (http2time(expires[1]) or now) - now
+        else:
+            continue
         if seconds > 0 and len(value) >= _SHORTEST_COOKIE:
-            found.append((seconds, name.strip()))
-    return found
+            lifetimes.append((seconds, name.strip()))
+    return lifetimes

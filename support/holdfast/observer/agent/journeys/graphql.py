@@ -1,4 +1,4 @@
-"""Recognises a GraphQL request, and the errors that its answer reports under status 200."""
+"""Recognises GraphQL requests, and the errors that their responses report with status 200."""
 
 from __future__ import annotations
 
@@ -16,41 +16,53 @@ DOCUMENT = re.compile(
     r"(?:\s|#[^\n]*\n)*+(?:(?:query|mutation|subscription|fragment)\b[^{]*)?\{\s*+(?!\w+\s*[=!~])[A-Za-z_.#{]"
 )
 # What no other language of queries begins with: an operation, or a field with arguments or fields of its own.
-_CERTAIN = re.compile(r"\s*+(?:query|mutation|fragment)\b[^{]*\{|\s*+\{\s*+\w+\s*[({]")
+_UNAMBIGUOUS_DOCUMENT = re.compile(r"\s*+(?:query|mutation|fragment)\b[^{]*\{|\s*+\{\s*+\w+\s*[({]")
 _DATA = re.compile(rb'"data"\s*:\s*\{|"errors"\s*:\s*\[\s*[^\s\]]')
 _SIGNED_OUT = ("UNAUTHENTICATED", "invalid-jwt")  # the codes of Apollo and of Hasura
 
 
 def errors_in(document: Any) -> list[Any]:
-    """Those of one answer, or of a batch."""
-    answers = document if isinstance(document, list) else [document]
-    lists = (one.get("errors") for one in answers if isinstance(one, dict))
-    return [error for errors in lists if isinstance(errors, list) for error in errors]
+    """Return the errors in a parsed GraphQL response, or in a batch of responses."""
+    responses = document if isinstance(document, list) else [document]
+    errors: list[Any] = []
+    for response in responses:
+        if isinstance(response, dict) and isinstance(response.get("errors"), list):
+            errors += response["errors"]
+    return errors
 
 
 def asks_to_sign_in(errors: list[Any]) -> bool:
-    extensions = (one.get("extensions") for one in errors if isinstance(one, dict))
-    return any(isinstance(one, dict) and one.get("code") in _SIGNED_OUT for one in extensions)
+    """Return whether any of these GraphQL errors says that the client is not authenticated."""
+    extensions = (error.get("extensions") for error in errors if isinstance(error, dict))
+    return any(isinstance(extension, dict) and extension.get("code") in _SIGNED_OUT for extension in extensions)
 
 
 def is_sent_by(step: Mapping[str, Any], values: Mapping[str, Any]) -> bool:
-    """In any of the ways that servers take: in JSON, a form or the URL, as the whole body, or by its hash."""
+    """Return whether the step sends a GraphQL request: in JSON, a form, the URL, a raw body or as a
+    persisted query.
+    """
     return any(
-        DOCUMENT.match(str(one.get("query", ""))) or "persistedQuery" in str(one.get("extensions", ""))
-        for one in _requests(step, values)
-        if isinstance(one, dict)
+        DOCUMENT.match(str(payload.get("query", ""))) or "persistedQuery" in str(payload.get("extensions", ""))
+        for payload in _candidate_payloads(step, values)
+        if isinstance(payload, dict)
     )
 
 
 def is_unanswered(step: Mapping[str, Any], values: Mapping[str, Any], body: bytes) -> bool:
-    """Whether something else than a GraphQL server has answered, such as the page that a wrong path leads to."""
+    """Return whether a GraphQL request got a non-GraphQL response, such as an HTML page from a wrong path.
+
+    A step with its own `json` or `contains` expectations is not checked.
+    """
     if step["expect"]["json"] or step["expect"]["contains"]:
         return False
-    documents = (str(one.get("query", "")) for one in _requests(step, values) if isinstance(one, dict))
-    return any(map(_CERTAIN.match, documents)) and not _DATA.search(body)
+    documents = (
+        str(payload.get("query", "")) for payload in _candidate_payloads(step, values) if isinstance(payload, dict)
+    )
+    return any(map(_UNAMBIGUOUS_DOCUMENT.match, documents)) and not _DATA.search(body)
 
 
-def _requests(step: Mapping[str, Any], values: Mapping[str, Any]) -> Iterator[Any]:
+def _candidate_payloads(step: Mapping[str, Any], values: Mapping[str, Any]) -> Iterator[Any]:
+    """Yield each part of a step's request that could hold a GraphQL query: body, query string and form fields."""
     body = templates.tree(step["json"], values)
     if step["text"]:
         body = {"query": templates.text(step["text"], values)}
@@ -59,6 +71,7 @@ def _requests(step: Mapping[str, Any], values: Mapping[str, Any]) -> Iterator[An
     yield from body if isinstance(body, list) else [body]
     yield dict(parse_qsl(templates.text(step["target"], values, quote).partition("?")[2]))
     for fields in (step["query"], step["form"]):
-        yield (sent := {name: templates.text("".join(many), values) for name, many in fields.items()})
+        rendered = {name: templates.text("".join(parts), values) for name, parts in fields.items()}
+        yield rendered
         with contextlib.suppress(ValueError):
-            yield json.loads(sent.get("operations", ""))  # beside an upload
+            yield json.loads(rendered.get("operations", ""))  # where a multipart upload has its query

@@ -1,10 +1,11 @@
-"""Answers a JSONPath's filter from an index of the rows, where it asks for one text or number in a field."""
+"""Speeds up JSONPath filters that look for one string or number in a field, by indexing the rows."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from decimal import Decimal
+from itertools import chain
 from typing import Any
 
 from jsonpath import JSONPath, JSONPathMatch
@@ -13,81 +14,104 @@ from jsonpath.selectors import Filter, WildcardSelector
 
 from . import occurrences
 
-_Rows = list[tuple[int, Any]]  # each with its place
+_Rows = list[tuple[int, Any]]  # (position, row)
 
 
 @dataclass(slots=True)
 class Index:
-    """Of one document. It only narrows the rows down: the library's filter decides."""
+    """The indexes of one JSON document. They only select candidate rows, to which the real filter is then applied."""
 
     _rows: dict[tuple[str, str], dict[Any, _Rows]] = field(default_factory=dict)  # by path to the rows, and field
 
     def find(self, path: object, document: Any, operands: Mapping[str, Any]) -> list[Any] | None:
-        """None if its first filter is of another kind."""
+        """Return the matches of a compiled JSONPath, or None if its first filter cannot use an index."""
         if not isinstance(path, JSONPath):  # a union of several
             return None
-        filtering = (at for at, one in enumerate(path.segments) if any(isinstance(s, Filter) for s in one.selectors))
-        if (at := next(filtering, None)) is None or len((segment := path.segments[at]).selectors) > 1:
+        for position, segment in enumerate(path.segments):  # noqa: B007 (both are used after the loop)
+            if any(isinstance(candidate, Filter) for candidate in segment.selectors):
+                break
+        else:
             return None
-        chosen = segment.selectors[0]
-        assert isinstance(chosen, Filter)
-        if "#" in str(chosen) or not (asked := list(_asked(chosen.expression.expression, operands))):  # # is the place
+        if len(segment.selectors) > 1:
             return None
-        every = type(segment)(
+        selector = segment.selectors[0]
+        assert isinstance(selector, Filter)
+        if "#" in str(selector):  # it refers to a row's position, which differs among the candidates
+            return None
+        conditions = list(_indexable_conditions(selector.expression.expression, operands))
+        if not conditions:
+            return None
+        wildcard = type(segment)(
             env=path.env, token=segment.token, selectors=(WildcardSelector(env=path.env, token=segment.token),)
         )
-        rows = JSONPath(env=path.env, segments=[*path.segments[:at], every], pseudo_root=path.pseudo_root)
-        fewest = min(
-            ([index.get(key, []) for key in keys] for way, keys in asked for index in [self._of(rows, way, document)]),
-            key=lambda lists: sum(map(len, lists)),
-        )
-        few = [row for _, row in sorted(dict(pair for some in fewest for pair in some).items())]
-        node = JSONPathMatch(filter_context=operands, obj=few, parent=None, path="$", parts=(), root=document)
-        matches: Iterable[JSONPathMatch] = chosen.resolve(node)
-        for later in path.segments[at + 1 :]:
+        rows = JSONPath(env=path.env, segments=[*path.segments[:position], wildcard], pseudo_root=path.pseudo_root)
+        hits_by_condition: list[list[_Rows]] = []
+        for field_path, keys in conditions:
+            index = self._index_by_field(rows, field_path, document)
+            hits_by_condition.append([index.get(key, []) for key in keys])
+        fewest_hits = min(hits_by_condition, key=lambda hits: sum(map(len, hits)))
+        rows_by_position = dict(chain.from_iterable(fewest_hits))
+        candidates = [row for _, row in sorted(rows_by_position.items())]
+        node = JSONPathMatch(filter_context=operands, obj=candidates, parent=None, path="$", parts=(), root=document)
+        matches: Iterable[JSONPathMatch] = selector.resolve(node)
+        for later in path.segments[position + 1 :]:
             matches = later.resolve(matches)
-        return [one.obj for one in matches]
+        return [match.obj for match in matches]
 
-    def _of(self, rows: JSONPath, way: JSONPath, document: Any) -> dict[Any, _Rows]:
-        if (name := (str(rows), str(way))) not in self._rows:
+    def _index_by_field(self, rows: JSONPath, field_path: JSONPath, document: Any) -> dict[Any, _Rows]:
+        """Return the rows at the path `rows`, grouped by the value of a field. The index is built on first use."""
+        if (name := (str(rows), str(field_path))) not in self._rows:
             index = dict[Any, _Rows]()
-            for place, row in enumerate(rows.findall(document)):
-                for value in way.findall(row) if isinstance(row, dict | list) else [row]:
-                    for key in _keys_of(value):
-                        index.setdefault(key, []).append((place, row))
+            for position, row in enumerate(rows.findall(document)):
+                for value in field_path.findall(row) if isinstance(row, dict | list) else [row]:
+                    for key in _index_keys(value):
+                        index.setdefault(key, []).append((position, row))
             self._rows[name] = index
         return self._rows[name]
 
 
-def _keys_of(value: Any) -> Iterator[Any]:
-    """Itself, and as (name,) each record's name within it."""
+def _index_keys(value: Any) -> Iterator[Any]:
+    """Yield the keys under which a value is indexed: a scalar itself, and `(id,)` for each test record's id in it."""
     if isinstance(value, str | int | Decimal):
         yield value
-    texts = [one for one in value if isinstance(one, str)] if isinstance(value, dict | list) else [str(value)]
-    yield from {(name,) for text in texts for name, _ in occurrences.names_in(text)}
+    texts = [item for item in value if isinstance(item, str)] if isinstance(value, dict | list) else [str(value)]
+    keys: set[tuple[str]] = set()
+    for text in texts:
+        for record_id, _ in occurrences.names_in(text):
+            keys.add((record_id,))
+    yield from keys
 
 
-def _asked(part: filters.BaseExpression, operands: Mapping[str, Any]) -> Iterator[tuple[JSONPath, list[Any]]]:
-    """For conditions that must all hold: the way to a field, and keys of which that must have one."""
-    if isinstance(part, filters.FunctionExtension) and part.name in ("match", "search"):
-        way, wanted = part.args[0], _value(part.args[1], operands)
+def _indexable_conditions(
+    expression: filters.BaseExpression, operands: Mapping[str, Any]
+) -> Iterator[tuple[JSONPath, list[Any]]]:
+    """Yield (field path, index keys) for a filter's AND-ed conditions. A matching row has one of those keys."""
+    if isinstance(expression, filters.FunctionExtension) and expression.name in ("match", "search"):
+        field_path, wanted = expression.args[0], _constant_value(expression.args[1], operands)
         is_plain = isinstance(wanted, str) and not set(wanted.replace(".*", "")) & set("|?*{[(\\")
-        if is_plain and isinstance(way, filters.RelativeFilterQuery):
-            yield from ((way.path, [(name,)]) for name, _ in occurrences.names_in(wanted))
-    elif isinstance(part, filters.InfixExpression) and part.operator == "&&":
-        yield from (*_asked(part.left, operands), *_asked(part.right, operands))
-    elif isinstance(part, filters.InfixExpression):
-        for way, other, within in ((part.left, part.right, "contains"), (part.right, part.left, "in")):
-            wanted = _value(other, operands)
-            if not (isinstance(way, filters.RelativeFilterQuery) and way.path.singular_query()):
+        if is_plain and isinstance(field_path, filters.RelativeFilterQuery):
+            yield from ((field_path.path, [(name,)]) for name, _ in occurrences.names_in(wanted))
+    elif isinstance(expression, filters.InfixExpression) and expression.operator == "&&":
+        yield from (
+            *_indexable_conditions(expression.left, operands),
+            *_indexable_conditions(expression.right, operands),
+        )
+    elif isinstance(expression, filters.InfixExpression):
+        for field_path, other, membership in (
+            (expression.left, expression.right, "contains"),
+            (expression.right, expression.left, "in"),
+        ):
+            wanted = _constant_value(other, operands)
+            if not (isinstance(field_path, filters.RelativeFilterQuery) and field_path.path.singular_query()):
                 continue
-            if part.operator == "==" and isinstance(wanted, str | Decimal):
-                yield way.path, [wanted, getattr(wanted, "text", wanted)]  # digits may be a number or a text
-            elif part.operator == within and isinstance(wanted, str):
-                yield from ((way.path, [(name,)]) for name, _ in occurrences.names_in(wanted))
+            if expression.operator == "==" and isinstance(wanted, str | Decimal):
+                yield field_path.path, [wanted, getattr(wanted, "text", wanted)]  # digits may be a number or a text
+            elif expression.operator == membership and isinstance(wanted, str):
+                yield from ((field_path.path, [(name,)]) for name, _ in occurrences.names_in(wanted))
 
 
-def _value(part: filters.BaseExpression, operands: Mapping[str, Any]) -> Any:
-    if isinstance(part, filters.FilterContextPath):
-        return next(iter(part.path.findall(operands)), None)
-    return part.value if isinstance(part, filters.StringLiteral | filters.FloatLiteral) else None
+def _constant_value(expression: filters.BaseExpression, operands: Mapping[str, Any]) -> Any:
+    """Return the value of a literal or a placeholder in a filter, or None for any other expression."""
+    if isinstance(expression, filters.FilterContextPath):
+        return next(iter(expression.path.findall(operands)), None)
+    return expression.value if isinstance(expression, filters.StringLiteral | filters.FloatLiteral) else None

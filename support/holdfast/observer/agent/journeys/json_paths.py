@@ -19,11 +19,11 @@ from .json_index import Index
 
 # A text in quotes, or a placeholder that a filter compares.
 _OPERAND = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?<=[=<>])\s*\{(\w+)\}|\{(\w+)\}(?=\s*[=!<>])""")
-_WORDS = ("true", "false", "null")  # a sentence gives them as texts
+_JSON_KEYWORDS = ("true", "false", "null")  # a step's text passes them as strings
 
 
 class _Parser(jsonpath.Parser):
-    """The library's own reads every number as a float."""
+    """A JSONPath parser that reads numbers as exact Decimals, where the library's parser uses floats."""
 
     def parse_integer_literal(self, stream: TokenStream) -> BaseExpression:
         return FloatLiteral(value=exact.decimal(stream.next().value))  # type: ignore[arg-type]
@@ -36,7 +36,7 @@ class _Environment(jsonpath.JSONPathEnvironment):
 
 
 class _NumberOrText(Decimal):
-    """Digits that were kept as a text, as from a header: the answer may have them as either."""
+    """A numeric string, such as an id from a header, that equals both the JSON number and the JSON string."""
 
     __slots__ = ("text",)
     text: str
@@ -51,60 +51,71 @@ _ENVIRONMENT = _Environment()
 
 
 class Found(list[Any]):
-    """What a path finds that is the same for every record, such as $[*].name."""
+    """The cached matches of a path without placeholders, such as $[*].name, which are searched for many records."""
 
     def like(self, wanted: Any) -> list[Any]:
-        """Those that are this text or number, or have the record's name that is in it: the first to compare."""
-        name = occurrences.NAME.search(text := templates.as_text(wanted))
+        """Return the matches that most likely equal `wanted`, because they have the same text or record id."""
+        text = templates.as_text(wanted)
+        name = occurrences.NAME.search(text)
         return self._by_text.get(name[0] if name else text, [])
 
     @cached_property
     def _by_text(self) -> dict[str, list[Any]]:
-        found = dict[str, list[Any]]()
-        for one in self:
-            for part in one if isinstance(one, list) else [one]:
+        """The matches, indexed by the test record ids in them, or else by their text."""
+        index = dict[str, list[Any]]()
+        for match in self:
+            for part in match if isinstance(match, list) else [match]:
                 text = templates.as_text(part)
                 for key in {name for name, _ in occurrences.names_in(text)} or [text]:
-                    found.setdefault(key, []).append(one if part is one else [part])
-        return found
+                    index.setdefault(key, []).append(match if part is match else [part])
+        return index
 
 
 @dataclass(slots=True)
 class Memory:
-    """Of one document, which is asked about many records."""
+    """The indexes and cached JSONPath results of a document that is searched for many records."""
 
     index: Index = field(default_factory=Index)
     found: dict[str, Found] = field(default_factory=dict)  # by path
 
 
 def find(path: str, document: Any, values: Mapping[str, Any], memory: Memory | None = None) -> list[Any] | None:
-    """None when it cannot be asked: of a bare value only `$` can, and a value may not fit its place. Raises NoValue."""
+    """Fill a JSONPath's placeholders from `values`, and return its matches in the document.
+
+    Return None if the filled path is invalid, or if the document is a scalar and the path is not `$`. Raises `NoValue`
+    if a placeholder has no value.
+    """
     if not isinstance(document, dict | list):
         return [document] if path.strip() == "$" else None
     operands: dict[str, Any] = {}
 
-    def compared(found: re.Match[str]) -> str:
-        value = values.get(name := found[1] or found[2] or "")
-        if not isinstance(value, str) or value in _WORDS:
-            return found[0]
-        operands[name] = _operand(value)
+    def bind_operand(match: re.Match[str]) -> str:
+        """Replace a string placeholder in a comparison with a filter variable, so that it needs no quotes."""
+        name = match[1] or match[2] or ""
+        value = values.get(name)
+        if not isinstance(value, str) or value in _JSON_KEYWORDS:
+            return match[0]
+        operands[name] = _to_operand(value)
         return f" _['{name}'] "  # the library's filter context
 
-    query = templates.text(_OPERAND.sub(compared, path), values, lambda one: re.sub(r"[\"'\\\x00-\x1f]", _escaped, one))
+    query = templates.text(
+        _OPERAND.sub(bind_operand, path), values, lambda text: re.sub(r"[\"'\\\x00-\x1f]", _escape_character, text)
+    )
     try:
         if memory and query == path:
             if path not in memory.found:
                 memory.found[path] = Found(_ENVIRONMENT.findall(query, document))
             return memory.found[path]
         compiled = _ENVIRONMENT.compile(query)
-        if memory and (found := memory.index.find(compiled, document, operands)) is not None:
-            return found
+        if memory and (matches := memory.index.find(compiled, document, operands)) is not None:
+            return matches
         return list(compiled.findall(document, filter_context=operands))
     except (jsonpath.JSONPathError, ArithmeticError):
         return None
 
 
-def _operand(text: str) -> object:
+def _to_operand(text: str) -> object:
+    """Return the text for use in a filter. Numeric text is wrapped so that it equals both number and string."""
     if not exact.NUMBER.fullmatch(text):
         return text
     number = _NumberOrText(exact.decimal(text))
@@ -112,6 +123,6 @@ def _operand(text: str) -> object:
     return number
 
 
-def _escaped(character: re.Match[str]) -> str:
-    """For a text of a JSONPath, in either kind of quotes."""
+def _escape_character(character: re.Match[str]) -> str:
+    """Escape a character for a JSONPath string in single or double quotes."""
     return f"\\u{ord(character[0]):04x}" if character[0] in "\"'" else json.dumps(character[0])[1:-1]

@@ -1,4 +1,4 @@
-"""Makes URLs: of an action's target with its values, of a kept link, and of a redirect."""
+"""Builds URLs from an action's target, from a link in a response, and from a redirect."""
 
 from __future__ import annotations
 
@@ -11,22 +11,25 @@ from urllib.parse import SplitResult, parse_qsl, quote, urljoin, urlsplit
 from . import templates
 
 IN_A_URL = "%/:?#[]@!$&'()*+,;=~"
-_LEADING = re.compile(r"\{(\w+)\}")
+_LEADING_PLACEHOLDER = re.compile(r"\{(\w+)\}")
 _ENTITY = re.compile(r"&#?\w+;")  # only with its semicolon, or &copy=1 would become a sign
-_KEY = re.compile(r"\d+|(?=.*\d).{8,}")  # of a record, in a path
-_REPORT = re.compile(  # in a query, of how a write has ended
+_RECORD_KEY = re.compile(r"\d+|(?=.*\d).{8,}")  # a path segment that identifies a record
+_RESULT_PARAMETER = re.compile(  # a query parameter that reports the outcome of a write
     r"saved|updated|changed|deleted|removed|success|done|\bok\b|status|result|notice|flash|message|msg|error|fail",
     re.IGNORECASE,
 )
 
 
 def link_in(target: str) -> str:
-    """The name of the value with which a target begins; empty if it begins with a path or a URL."""
-    return leading[1] if (leading := _LEADING.match(target)) else ""
+    """Return the name of the placeholder with which a URL template starts, or an empty string if there is none."""
+    return leading[1] if (leading := _LEADING_PLACEHOLDER.match(target)) else ""
 
 
 def filled(target: str, values: Mapping[str, Any], query: str) -> str:
-    """Values are percent-encoded, but for the link that it begins with, and a path behind that. Raises NoValue."""
+    """Fill the placeholders of a URL template, and append `query`. Raises `NoValue`.
+
+    Values are percent-encoded, except for a link at the very start and any paths that directly follow it.
+    """
     link = ""
     while name := link_in(target):
         part = templates.text(f"{{{name}}}", values).strip().partition("#")[0]
@@ -35,11 +38,14 @@ def filled(target: str, values: Mapping[str, Any], query: str) -> str:
         link, target = link + part, target[len(name) + 2 :]
     rest = templates.text(target, values, lambda text: quote(text, safe="")).partition("#")[0]
     url = link + (f"&{rest[1:]}" if "?" in link and rest.startswith("?") else rest)
-    return f"{url}{'&' if '?' in url else '?'}{query}" if query else url
+    if not query:
+        return url
+    separator = "&" if "?" in url else "?"
+    return f"{url}{separator}{query}"
 
 
 def resolved(link: str, base: str, site: str, *, in_html: bool) -> str:
-    """A link that was found at the URL `base`; only its path if it was relative and leads to the `site`."""
+    """Resolve a link found on the page at `base`. A relative link within `site` is returned as a path."""
     link = (_ENTITY.sub(lambda entity: html.unescape(entity[0]), link) if in_html else link).strip()
     if urlsplit(link).scheme:
         return link
@@ -48,30 +54,36 @@ def resolved(link: str, base: str, site: str, *, in_html: bool) -> str:
 
 
 def redirected(method: str, url: str, status: int, location: str) -> tuple[str, str]:
-    """The method and URL of the next request. As in a browser, 301 and 302 change only a POST.
+    """Return the method and URL with which to follow a redirect.
 
-    But an application that leads from a record to itself or to its list has done the write, and a DELETE of that
-    list would remove every record. Nor may a DELETE hit what else it leads to, such as the post of a comment.
+    As in a browser, 301 and 302 turn a POST into a GET. Other methods also become GET if the redirect shows that the
+    write is done: it leads to the record itself or to its list, where a repeated DELETE would remove every record. Nor
+    is a DELETE repeated on another record, such as the post of a deleted comment.
     """
-    there = urljoin(url, quote(location.encode("latin-1"), IN_A_URL)).partition("#")[0]
-    old, new = urlsplit(url), urlsplit(there)
-    is_above = old.path.rstrip("/").startswith(f"{new.path.rstrip('/')}/")
-    is_itself = old[:3] == new[:3] and not _is_rewritten(method, status, old.query, new.query)
-    is_done = is_above or is_itself or (method == "DELETE" and status == 302 and _is_other(old, new))
-    gets = status == 303 or (status in (301, 302) and (method == "POST" or is_done))
-    return "GET" if gets and method != "HEAD" else method, there
+    target = urljoin(url, quote(location.encode("latin-1"), IN_A_URL)).partition("#")[0]
+    old, new = urlsplit(url), urlsplit(target)
+    is_parent = old.path.rstrip("/").startswith(f"{new.path.rstrip('/')}/")
+    is_itself = old[:3] == new[:3] and not _is_query_rewrite(method, status, old.query, new.query)
+    is_done = is_parent or is_itself or (method == "DELETE" and status == 302 and _is_other_record(old, new))
+    becomes_get = status == 303 or (status in (301, 302) and (method == "POST" or is_done))
+    return "GET" if becomes_get and method != "HEAD" else method, target
 
 
-def _is_rewritten(method: str, status: int, old: str, new: str) -> bool:
-    """Whether a website wants the same request with another query, such as ?lang=en, and reports no result there."""
-    before, after = ({*parse_qsl(one, keep_blank_values=True)} for one in (old, new))
-    if old == new or any(_REPORT.search(f"{name}={value}") for name, value in after - before):
+def _is_query_rewrite(method: str, status: int, old_query: str, new_query: str) -> bool:
+    """Return whether a redirect asks to repeat the request with another query string, such as ?lang=en.
+
+    A query string that reports a result, such as ?saved=1, does not.
+    """
+    before, after = ({*parse_qsl(query, keep_blank_values=True)} for query in (old_query, new_query))
+    if old_query == new_query or any(_RESULT_PARAMETER.search(f"{name}={value}") for name, value in after - before):
         return False
     return before < after or (status == 301 and method != "DELETE")
 
 
-def _is_other(old: SplitResult, new: SplitResult) -> bool:
-    """Whether the new URL lacks the key of the old one's record, or has its number for another kind of record."""
-    kind, key = ["", *old.path.rstrip("/").split("/")][-2:]
-    words = re.split(r"[/&=]", f"{new.path}&{new.query}")
-    return bool(_KEY.fullmatch(key)) and (key not in words or (key.isdigit() and kind.rstrip("s") not in new.path))
+def _is_other_record(old: SplitResult, new: SplitResult) -> bool:
+    """Return whether a redirect leads to a different record, as from /comments/7 to /posts/3 or to /posts/7."""
+    collection, key = ["", *old.path.rstrip("/").split("/")][-2:]
+    segments = re.split(r"[/&=]", f"{new.path}&{new.query}")
+    return bool(_RECORD_KEY.fullmatch(key)) and (
+        key not in segments or (key.isdigit() and collection.rstrip("s") not in new.path)
+    )

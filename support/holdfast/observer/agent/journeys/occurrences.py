@@ -1,4 +1,7 @@
-"""Where an answer has a record's name. A second copy repeats these places; a record that has grown adds others."""
+"""Finds where a test record's id occurs in a response, to detect duplicates.
+
+A duplicate repeats the id in the same kinds of location. A record that has only gained fields adds new ones.
+"""
 
 from __future__ import annotations
 
@@ -6,48 +9,56 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-Text = tuple[str, str | None, int]  # of JSON: a text, its key or None if it is one, and its depth
+Text = tuple[str, str | None, int]  # a JSON string, its key (None if it is a key itself), and its depth
 
 # An {id}: the prefix, the attempt, perhaps an ingress address, and the action; or a {uuid}.
 NAME = re.compile(r"hf[\da-f]{8}[\da-z]{6}(?:e\d)?\d{3}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}", re.ASCII)
 _ANYWHERE = re.compile(f"(?=({NAME.pattern}))", re.ASCII)
-_AROUND = 200  # characters before and after a name that are looked at
-_BREAK = re.compile(r"""[\s<>"',;]""")
+_CONTEXT_CHARS = 200  # characters before and after a name that are looked at
+_WORD_BOUNDARY = re.compile(r"""[\s<>"',;]""")
 _TAG = re.compile(r"<(\w+)")
 
 
 def names_in(text: str) -> Iterator[tuple[str, int]]:
-    """Whatever has the form of a name, with its start."""
-    return ((found[1], found.start()) for found in _ANYWHERE.finditer(text))
+    """Yield (id, offset) for everything in the text that looks like a test record's {id} or {uuid}."""
+    return ((match[1], match.start()) for match in _ANYWHERE.finditer(text))
 
 
-def texts_of(whole: Any) -> Iterator[Text]:
-    left = [(whole, "", 0)]
-    while left:
-        part, key, depth = left.pop()
+def texts_of(document: Any) -> Iterator[Text]:
+    """Yield (string, its key, depth) for every string in parsed JSON. Keys are yielded too, with None as their key."""
+    stack = [(document, "", 0)]
+    while stack:
+        part, key, depth = stack.pop()
         if isinstance(part, dict):
-            yield from ((one, None, depth) for one in part)
-            left += [(value, one, depth + 1) for one, value in part.items()]
+            yield from ((child_key, None, depth) for child_key in part)
+            stack += [(value, child_key, depth + 1) for child_key, value in part.items()]
         elif isinstance(part, list):
-            left += [(value, key, depth + 1) for value in part]
+            stack += [(value, key, depth + 1) for value in part]
         elif isinstance(part, str):
             yield part, key, depth
 
 
-def in_json(texts: Iterable[Text], name: str) -> Iterator[str]:
-    """A place is a key at some depth."""
-    for text, key, depth in (one for one in texts if name in one[0]):
-        yield from [f"{depth} key"] if key is None else [f"{depth} {_general(key, name)}"] * text.count(name)
+def in_json(texts: Iterable[Text], record_id: str) -> Iterator[str]:
+    """Yield a label of depth and key, such as "2 title", for each occurrence of the id in these JSON strings."""
+    for text, key, depth in texts:
+        if record_id not in text:
+            continue
+        if key is None:
+            yield f"{depth} key"
+        else:
+            yield from [f"{depth} {_generalize(key, record_id)}"] * text.count(record_id)
 
 
-def in_page(text: str, name: str, start: int) -> str:
-    """A place is a word in an HTML element."""
-    end = start + len(name)
-    before, after = text[max(0, start - _AROUND) : start], text[end : end + _AROUND]
-    word = _BREAK.split(before)[-1] + name + _BREAK.split(after)[0]
-    return f"{''.join(_TAG.findall(before)[-1:])} {_general(word, name)}"
+def in_page(text: str, record_id: str, start: int) -> str:
+    """Return a label for the id at offset `start` of an HTML page: the preceding tag, and the word around the id."""
+    end = start + len(record_id)
+    before, after = text[max(0, start - _CONTEXT_CHARS) : start], text[end : end + _CONTEXT_CHARS]
+    word = _WORD_BOUNDARY.split(before)[-1] + record_id + _WORD_BOUNDARY.split(after)[0]
+    tags = _TAG.findall(before)
+    tag = tags[-1] if tags else ""
+    return f"{tag} {_generalize(word, record_id)}"
 
 
-def _general(word: str, name: str) -> str:
-    """Without what differs from one record to the next: its name, and numbers, also hexadecimal ones."""
-    return re.sub(r"[\da-f-]{8,}|\d+", "", word.replace(name, "*"))
+def _generalize(word: str, record_id: str) -> str:
+    """Remove what differs between records from a word: replace the id with *, and drop decimal and hex numbers."""
+    return re.sub(r"[\da-f-]{8,}|\d+", "", word.replace(record_id, "*"))

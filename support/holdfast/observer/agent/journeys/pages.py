@@ -1,4 +1,4 @@
-"""What a browser sees in an HTML page: its forms with their fields, and its text."""
+"""Parses an HTML page into its forms, their fields, and its visible text."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from html.parser import HTMLParser
 
-_COMPLAINT = re.compile(r"error|alert|invalid|danger", re.IGNORECASE)  # in the class or role of an element
-_UNSEEN = ("script", "style", "textarea", "template")
-_EMPTY = ("input", "meta", "br", "hr", "img", "link")
+_ERROR_MARKER = re.compile(r"error|alert|invalid|danger", re.IGNORECASE)  # in the class or role of an element
+_INVISIBLE_TAGS = ("script", "style", "textarea", "template")
+_VOID_TAGS = ("input", "meta", "br", "hr", "img", "link")
 _BUTTONS = ("submit", "image")  # the types that send their form
-_HOW = ("action", "method", "enctype")  # of a form; a button overrides them with formaction and so on
+_SUBMIT_ATTRIBUTES = ("action", "method", "enctype")  # of a form; a button overrides them with formaction and so on
 
 
 @dataclass(slots=True)
@@ -20,8 +20,8 @@ class Control:
 
     name: str
     kind: str  # the type of an input or a button, or select or textarea
-    values: list[str]  # what it sends untouched; a button, when it is pressed
-    how: Mapping[str, str] | None = None  # what a button overrides
+    values: list[str]  # its default values; a button sends them only when it is pressed
+    how: Mapping[str, str] | None = None  # a button's overrides of the form's action, method and enctype
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,34 +44,51 @@ class Form:
 
     @property
     def names(self) -> set[str]:
-        """Also of fields that are not sent, such as an unchecked box."""
-        return {one.name for one in self.controls if one.name}
+        """The names of all fields, including those that are not sent, such as an unchecked box."""
+        return {control.name for control in self.controls if control.name}
 
     def filled(self, given: Mapping[str, list[str]]) -> Submission:
-        """What is sent. Unless a button is among the given fields, the first one is pressed, as by the Enter key."""
-        pressed, fields, left = self._pressed(given), list[tuple[str, str | None]](), dict(given)
-        for one in self.controls:
-            if one is pressed and one.kind == "image":
-                fields += [(f"{one.name}.{axis}" if one.name else axis, "0") for axis in "xy"]
-                left.pop(one.name, None)
-            elif one.name in given:
-                fields += [(one.name, value) for value in left.pop(one.name, ())]
-            elif one.name and one.kind == "file":
-                fields.append((one.name, None))
-            elif one.name and (one is pressed or one.kind not in _BUTTONS):
-                fields += [(one.name, value) for value in one.values]
-        fields += [(name, value) for name, values in left.items() for value in values]
-        action, method, enctype = ({**self.how, **((pressed and pressed.how) or {})}.get(key, "") for key in _HOW)
+        """Return what a browser submits after the given values are entered. Other fields keep their defaults.
+
+        Unless a button is among the given fields, the first one is pressed, as by the Enter key.
+        """
+        pressed = self._choose_button(given)
+        fields: list[tuple[str, str | None]] = []
+        remaining = dict(given)
+        for control in self.controls:
+            if control is pressed and control.kind == "image":
+                fields += [(f"{control.name}.{axis}" if control.name else axis, "0") for axis in "xy"]
+                remaining.pop(control.name, None)
+            elif control.name in given:
+                fields += [(control.name, value) for value in remaining.pop(control.name, ())]
+            elif control.name and control.kind == "file":
+                fields.append((control.name, None))
+            elif control.name and (control is pressed or control.kind not in _BUTTONS):
+                fields += [(control.name, value) for value in control.values]
+        for name, values in remaining.items():
+            fields += [(name, value) for value in values]
+        attributes = dict(self.how)
+        if pressed and pressed.how:
+            attributes.update(pressed.how)
+        action, method, enctype = (attributes.get(key, "") for key in _SUBMIT_ATTRIBUTES)
         return Submission(action.strip(), "POST" if method.upper() == "POST" else "GET", enctype.lower(), fields)
 
-    def _pressed(self, given: Mapping[str, list[str]]) -> Control | None:
-        buttons = [one for one in self.controls if one.kind in _BUTTONS]
-        named = [one for one in buttons if one.name in given]
-        return next(iter([one for one in named if one.values == given[one.name]] or named or buttons), None)
+    def _choose_button(self, given: Mapping[str, list[str]]) -> Control | None:
+        """Return the submit button that the given fields name, or else the first one. None means there is
+        no button.
+        """
+        buttons = [control for control in self.controls if control.kind in _BUTTONS]
+        named = [control for control in buttons if control.name in given]
+        with_value = [control for control in named if control.values == given[control.name]]
+        return next(iter(with_value or named or buttons), None)
 
     def fits(self, given: Mapping[str, Collection[str]]) -> tuple[int, int, bool]:
-        """How many of these fields it has, how many of its buttons have such a value, and whether it posts."""
-        buttons = {one.name for one in self.controls if one.kind in _BUTTONS and one.values == given.get(one.name)}
+        """Return a sort key for how well the form matches the fields: (matching names, matching buttons, is POST)."""
+        buttons = {
+            control.name
+            for control in self.controls
+            if control.kind in _BUTTONS and control.values == given.get(control.name)
+        }
         return len(self.names.intersection(given)), len(buttons), self.filled({}).method == "POST"
 
 
@@ -88,12 +105,12 @@ class Page(HTMLParser):
         self._by_id: dict[str, Form] = {}
         self._controls: list[tuple[Form | str, Control]] = []  # each with its form, or that one's id
         self._texts: list[str] = []
-        self._complaints: list[str] = []
-        self._complaining: list[str] = []  # the tag of the element that complains, once for each level of it
+        self._error_texts: list[str] = []
+        self._error_tags: list[str] = []  # the tag of the open error element, once per nesting level
         self._inside = ""  # an element whose text is not shown, or is a field's value
         self._inert: list[str] = []  # a template or a disabled fieldset, once for each level of it
-        self._open: Control | None = None  # a select or textarea
-        self._several = self._chosen = False  # of that select
+        self._open_control: Control | None = None  # a select or textarea
+        self._is_multiple = self._has_selection = False  # of that select
         self._unsent: dict[str, str] = {}  # the fields of inert elements, which only a script would send
         self.feed(text)
         self.named = self._unsent | self.named
@@ -103,79 +120,98 @@ class Page(HTMLParser):
 
     @property
     def text(self) -> str:
-        """Its error messages if it has any, else all that can be read."""
-        return " ".join(" ".join(dict.fromkeys(self._complaints or self._texts)).split())
+        """The page's error messages if it has any, or else all its visible text."""
+        return " ".join(" ".join(dict.fromkeys(self._error_texts or self._texts)).split())
 
     def form_with(self, given: Mapping[str, Collection[str]]) -> Form | None:
-        """The form that fits these fields best; of several the last: sign-out buttons come first."""
-        best = max(reversed(self.forms), key=lambda one: one.fits(given), default=None)
+        """Return the form that best matches these fields, or None. The last wins a tie: sign-out forms come first."""
+        best = max(reversed(self.forms), key=lambda form: form.fits(given), default=None)
         return best if best and (not given or best.names.intersection(given)) else None
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        has = {name: value or "" for name, value in reversed(attrs)}  # of two, the first counts
-        marked = tag not in (*_EMPTY, "body", "html") and _COMPLAINT.search(has.get("class", "") + has.get("role", ""))
-        if tag in self._complaining or (marked and not self._complaining):
-            self._complaining.append(tag)
-        if tag in _UNSEEN:
+        attributes = {name: value or "" for name, value in reversed(attrs)}  # of two, the first counts
+        is_error = tag not in (*_VOID_TAGS, "body", "html") and _ERROR_MARKER.search(
+            attributes.get("class", "") + attributes.get("role", "")
+        )
+        if tag in self._error_tags or (is_error and not self._error_tags):
+            self._error_tags.append(tag)
+        if tag in _INVISIBLE_TAGS:
             self._inside = tag
-        if tag in self._inert or (not self._inert and (tag == "template" or (tag == "fieldset" and "disabled" in has))):
+        if tag in self._inert or (
+            not self._inert and (tag == "template" or (tag == "fieldset" and "disabled" in attributes))
+        ):
             self._inert.append(tag)
-        if self._inert or "disabled" in has:
-            if tag == "option" and "selected" in has and self._open and not self._several:  # as "Please choose" is
-                self._open.values, self._chosen = [], True
-            elif tag == "input" and "disabled" not in has:
-                self._unsent.setdefault(has.get("name", ""), has.get("value", ""))
+        if self._inert or "disabled" in attributes:
+            if (
+                tag == "option" and "selected" in attributes and self._open_control and not self._is_multiple
+            ):  # as "Please choose" is
+                self._open_control.values, self._has_selection = [], True
+            elif tag == "input" and "disabled" not in attributes:
+                self._unsent.setdefault(attributes.get("name", ""), attributes.get("value", ""))
         elif tag == "form" and not self._form:  # forms do not nest
-            self._form = Form({key: has[key] for key in _HOW if key in has}, has.get("accept-charset", ""))
+            self._form = Form(
+                {key: attributes[key] for key in _SUBMIT_ATTRIBUTES if key in attributes},
+                attributes.get("accept-charset", ""),
+            )
             self.forms.append(self._form)
-            self._by_id.setdefault(has.get("id", ""), self._form)
+            self._by_id.setdefault(attributes.get("id", ""), self._form)
         elif tag == "base":
-            self.base = self.base or has.get("href", "").strip()
-        elif tag == "option" and self._open:
-            self._option(self._open.values, has)
-        elif tag == "meta" and "name" in has:
-            self.named.setdefault(has["name"], has.get("content", ""))
+            self.base = self.base or attributes.get("href", "").strip()
+        elif tag == "option" and self._open_control:
+            self._add_option(self._open_control.values, attributes)
+        elif tag == "meta" and "name" in attributes:
+            self.named.setdefault(attributes["name"], attributes.get("content", ""))
         elif tag in ("input", "button", "select", "textarea"):
-            self._control(tag, has)
+            self._add_control(tag, attributes)
 
-    def _control(self, tag: str, has: dict[str, str]) -> None:
-        kind = tag if tag in ("select", "textarea") else has.get("type", "").lower()
+    def _add_control(self, tag: str, attributes: dict[str, str]) -> None:
+        """Record an input, button, select or textarea, with its default value and its form."""
+        kind = tag if tag in ("select", "textarea") else attributes.get("type", "").lower()
         kind = "submit" if tag == "button" and kind not in ("button", "reset") else kind
-        ticked = kind in ("checkbox", "radio")
-        sent = kind not in ("button", "reset", "select") and (not ticked or "checked" in has)
-        control = Control(has.get("name", ""), kind, [has.get("value", "on" if ticked else "")] if sent else [])
-        self.named.setdefault(control.name, has.get("value", ""))
+        is_checkable = kind in ("checkbox", "radio")
+        has_value = kind not in ("button", "reset", "select") and (not is_checkable or "checked" in attributes)
+        value = attributes.get("value", "on" if is_checkable else "")
+        control = Control(attributes.get("name", ""), kind, [value] if has_value else [])
+        self.named.setdefault(control.name, attributes.get("value", ""))
         self.asks_for_password |= kind == "password"
         if kind in _BUTTONS:
-            control.how = {key: has[f"form{key}"] for key in _HOW if f"form{key}" in has} or None
+            control.how = {
+                key: attributes[f"form{key}"] for key in _SUBMIT_ATTRIBUTES if f"form{key}" in attributes
+            } or None
         if kind in ("select", "textarea"):
-            self._open, self._several, self._chosen = control, "multiple" in has, False
-        if owner := has.get("form", self._form):
+            self._open_control, self._is_multiple, self._has_selection = control, "multiple" in attributes, False
+        if owner := attributes.get("form", self._form):
             self._controls.append((owner, control))
 
-    def _option(self, values: list[str], has: dict[str, str]) -> None:
+    def _add_option(self, values: list[str], attributes: dict[str, str]) -> None:
+        """Put an <option> into the `values` of its <select>, if a browser would select it by default."""
         self._inside = ""
-        if "selected" in has or not (self._several or self._chosen):
-            values[:] = [*(values if self._several else ()), has.get("value", "")]
-            self._chosen, self._inside = True, "" if "value" in has else "option"
+        if "selected" in attributes or not (self._is_multiple or self._has_selection):
+            if not self._is_multiple:
+                values.clear()
+            values.append(attributes.get("value", ""))
+            self._has_selection = True
+            if "value" not in attributes:  # its text is its value
+                self._inside = "option"
 
     def handle_endtag(self, tag: str) -> None:
-        if tag in self._complaining:
-            self._complaining.pop()
+        if tag in self._error_tags:
+            self._error_tags.pop()
         if tag in self._inert:
             self._inert.pop()
         if tag == self._inside:
             self._inside = ""
         if tag in ("select", "textarea", "form"):
-            self._open, self._inside = None, ""
+            self._open_control, self._inside = None, ""
         if tag == "form" and "template" not in self._inert:
             self._form, self._inert = None, []
 
     def handle_data(self, data: str) -> None:
-        if self._open and self._open.values and self._inside == "option":
-            self._open.values[-1], self._inside = " ".join(data.split()), ""
-        elif self._open and self._open.values and self._inside == "textarea":
-            self._open.values[-1] += data if self._open.values[-1] else re.sub(r"^\r?\n", "", data)
+        if self._open_control and self._open_control.values and self._inside == "option":
+            self._open_control.values[-1], self._inside = " ".join(data.split()), ""
+        elif self._open_control and self._open_control.values and self._inside == "textarea":
+            self._open_control.values[-1] += data if self._open_control.values[-1] else re.sub(r"^\r?\n", "", data)
         elif not self._inside and data.strip():
             self._texts.append(data)
-            self._complaints += [data] if self._complaining else []
+            if self._error_tags:
+                self._error_texts.append(data)

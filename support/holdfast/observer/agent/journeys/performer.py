@@ -1,6 +1,6 @@
-"""Performs a customer's actions: once, for many records side by side, or as one attempt of a probe.
+"""Performs a customer's actions: once, concurrently for many records, or as one attempt of a probe.
 
-A session is a customer's `values`, `cookies` and lasting `headers`. A step is one request, as the suite compiles it.
+A session is a customer's `values`, `cookies` and persistent `headers`. A step is one request, compiled from an action.
 """
 
 from __future__ import annotations
@@ -28,123 +28,159 @@ Session = Mapping[str, Any]
 
 SEQ = "######"  # stands for the attempt in a step's `id`
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 1.0
-_SILENT = 4  # records in a row with no answer or a server error: each may cost a timeout, and there may be thousands
+# Give up after this many records get no response or a 5xx: each may cost a timeout, and there may be thousands.
+_MAX_CONSECUTIVE_FAILURES = 4
 _SHORTEST_HIDDEN = 8  # characters of a cookie or token; shorter ones are settings such as lang=en
 
 
 @dataclass(slots=True)
 class ActionResult:
-    """How far a customer has come. `values` has only what was given or kept this time."""
+    """The outcome of a customer's steps. `values` has only what these steps have assigned or extracted."""
 
     values: dict[str, Any] = field(repr=False)
     cookies: Cookies = field(repr=False)
     headers: dict[str, str] = field(repr=False)
-    step: int = -1  # the one that failed; -1: none
+    step: int = -1  # the index of the failed step, or -1 if all passed
     expected: str = ""
-    came: str = ""
-    filled: str = ""  # the values in that step's path, as in "order = 17"
-    status: int = 0  # of the last answer
-    failure: str = ""  # a `NetworkFailure`, if that has not come
+    came: str = ""  # the actual response
+    filled: str = ""  # the values in the failed step's path, as in "order = 17"
+    status: int = 0  # of the last response
+    failure: str = ""  # a `NetworkFailure`, if there was no response
     instance: str = ""
-    no_value: str = ""  # the placeholder for which there was none
+    no_value: str = ""  # the placeholder that had no value
     signed_out: bool = False
-    grant: Grant = field(default_factory=dict, repr=False)  # what the session is from; see sign_in.py
-    count: int = 0  # how often the last answer has the id
-    places: dict[str, int] = field(default_factory=dict)  # where, if the step looks `closely`
+    grant: Grant = field(default_factory=dict, repr=False)  # the session's credentials; see sign_in.py
+    count: int = 0  # occurrences of the record's id in the last response
+    places: dict[str, int] = field(default_factory=dict)  # those occurrences by location, if the step sets `closely`
     # By the number of a write that was sent: its outcome, and what is needed to find it again.
     writes: dict[str, dict[str, Any]] = field(default_factory=dict, repr=False)
 
 
 class Performer:
-    """`told` has `site`, `secrets`, the `session` to begin with, and the steps that `sign_in` again."""
+    """Performs steps as one customer. `spec` has the `site`, `secrets`, initial `session` and `sign_in` steps."""
 
-    def __init__(self, told: Mapping[str, Any]) -> None:
-        self._site, self._secrets, self._private = told["site"], told["secrets"], told.get("private", ())
-        self.sign_in: SignIn[ActionResult] = SignIn(told, self.perform)
+    def __init__(self, spec: Mapping[str, Any]) -> None:
+        self._site, self._secrets, self._private = spec["site"], spec["secrets"], spec.get("private", ())
+        self.sign_in: SignIn[ActionResult] = SignIn(spec, self.perform)
 
     async def perform(
         self,
         steps: Sequence[Step],
         within: float,
-        own: Session | None = None,
+        overrides: Session | None = None,
         *,
         seq: str = "",
         patient: bool = True,
         cache: Cache | None = None,
     ) -> ActionResult:
-        """Until a step fails. `own` replaces parts of the session. Unless `patient`, a 429 before any write ends it."""
-        session = copy.deepcopy({**self.sign_in.session, **(own or {})})
-        done = ActionResult({}, session["cookies"], session["headers"], grant=session["grant"])
-        values = ChainMap(done.values, session["values"], self.sign_in.session["values"], self._secrets)
-        browser = Browser(self._site, done.cookies, done.headers, time.monotonic() + within)
-        shared = "cookies" not in (own or {}) and not any(step.get("grants") for step in steps)
-        visit = Visit(self.sign_in, browser, done.grant, shared, patient)
-        sent, mine = set[int](), any(step["signs_in"] for step in steps)
-        hidden, cookies = set[str](), _cookies(done)
+        """Perform the steps in order until one fails, and return the outcome with that of each write.
+
+        `overrides` replaces parts of the session. Unless `patient` is set, HTTP 429 before the first write is not
+        retried.
+        """
+        session = copy.deepcopy({**self.sign_in.session, **(overrides or {})})
+        result = ActionResult({}, session["cookies"], session["headers"], grant=session["grant"])
+        values = ChainMap(result.values, session["values"], self.sign_in.session["values"], self._secrets)
+        browser = Browser(self._site, result.cookies, result.headers, time.monotonic() + within)
+        shared = "cookies" not in (overrides or {}) and not any(step.get("grants") for step in steps)
+        visit = Visit(self.sign_in, browser, result.grant, shared, patient)
+        sent_writes, signs_in = set[int](), any(step["signs_in"] for step in steps)
+        hidden, initial_cookies = set[str](), _cookie_values(result)
         for number, step in enumerate(steps):
-            browser.wrote, browser.patient = False, (patient or bool(sent)) and TOO_MANY not in step["expect"]["status"]
-            hidden |= self._hidden(done, values, steps)  # the answer may take a cookie away, and show it
-            said, browser.cache = "", cache if step.get("shared", True) else None
+            browser.wrote = False
+            browser.patient = (patient or bool(sent_writes)) and TOO_MANY not in step["expect"]["status"]
+            hidden |= self._secrets_to_redact(
+                result, values, steps
+            )  # the response may delete a cookie, and echo its value
+            browser.cache = cache if step.get("shared", True) else None
+            confirmation = ""
             try:
-                _give(step, values, seq)
-                _note(done, answer := await _until_right(visit, step, values), values, step)
+                _assign_step_values(step, values, seq)
+                response = await _retry_step(visit, step, values)
+                _record_response(result, response, values, step)
                 if step["confirms"]:  # shown if the write turns out lost
-                    said = excerpt(str(answer), hidden | self._hidden(done, values, steps))
-                del answer  # it may be large, and the next step may wait
-            except templates.NoValue as lacking:
-                done.step, done.no_value = number, str(lacking)
-            except Wrong as wrong:
-                done.step, hidden = number, hidden | self._hidden(done, values, steps)
-                done.expected, done.came = excerpt(wrong.expected, hidden), excerpt(wrong.came, hidden)
-                done.filled = excerpt(self._filled(step, values, steps), hidden)
-                _note(done, wrong.answer, values, step)
-            if done.step >= 0:  # an earlier value would name another record, which must not be removed
-                rest = [step, *(one for one in steps[number:] if set(one["writes"]) & set(step["writes"]))]
-                for name in (name for one in rest for name in one["keep"]):
-                    done.values.pop(name, None)
-            sent.update(step["writes"] if browser.wrote else ())
+                    confirmation = excerpt(str(response), hidden | self._secrets_to_redact(result, values, steps))
+                del response  # it may be large, and the next step may wait
+            except templates.NoValue as missing:
+                result.step, result.no_value = number, str(missing)
+            except Wrong as mismatch:
+                result.step, hidden = number, hidden | self._secrets_to_redact(result, values, steps)
+                result.expected, result.came = excerpt(mismatch.expected, hidden), excerpt(mismatch.came, hidden)
+                result.filled = excerpt(self._describe_path_values(step, values, steps), hidden)
+                _record_response(result, mismatch.answer, values, step)
+            if result.step >= 0:  # an earlier value would name another record, which must not be removed
+                same_write = [later for later in steps[number:] if set(later["writes"]) & set(step["writes"])]
+                for name in _names_kept_by([step, *same_write]):
+                    result.values.pop(name, None)
+            sent_writes.update(step["writes"] if browser.wrote else ())
             for write in step["writes"]:
-                confirmed = done.step < 0 and write in step["confirms"]
-                if write in sent or confirmed or (done.step >= 0 and 400 <= done.status < 500):
-                    needed: dict[str, Any] = {"values": done.values}
+                confirmed = result.step < 0 and write in step["confirms"]
+                if write in sent_writes or confirmed or (result.step >= 0 and 400 <= result.status < 500):
+                    lookup_session: dict[str, Any] = {"values": result.values}
                     # Without a sign-in, a record is reached by a guest's cookie or by the write's own `basic`.
-                    has_credentials = _cookies(done) != cookies or any(request["basic"] for request in steps)
-                    if mine or (not self.sign_in.steps and has_credentials):
-                        needed |= {"cookies": done.cookies, "headers": done.headers}
-                    outcome = "ok" if confirmed else "info" if write in sent else "fail"
-                    done.writes[str(write)] = {"outcome": outcome, "session": copy.deepcopy(needed), "answer": said}
-            if done.step >= 0:
+                    has_credentials = _cookie_values(result) != initial_cookies or any(
+                        request["basic"] for request in steps
+                    )
+                    if signs_in or (not self.sign_in.steps and has_credentials):
+                        lookup_session |= {"cookies": result.cookies, "headers": result.headers}
+                    unconfirmed_outcome = "info" if write in sent_writes else "fail"
+                    outcome = "ok" if confirmed else unconfirmed_outcome
+                    result.writes[str(write)] = {
+                        "outcome": outcome,
+                        "session": copy.deepcopy(lookup_session),
+                        "answer": confirmation,
+                    }
+            if result.step >= 0:
                 break
-        return done
+        return result
 
     def sign_in_again(self, within: float) -> asyncio.Task[ActionResult] | None:
-        """After a refusal; see SignIn.again."""
+        """Start a new sign-in after the session was rejected. Return its task, or None if there are no
+        sign-in steps.
+        """
         return self.sign_in.again(within)
 
-    def _filled(self, step: Step, values: Mapping[str, Any], steps: Sequence[Step]) -> str:
-        tokens = _kept_by(one for one in (*self.sign_in.steps, *steps) if one["signs_in"])
-        names = [one for one in templates.names(step["target"]) if ":" not in one and one not in tokens]
-        told = (f"{one} = {templates.as_text(values[one]).partition('?')[0]}" for one in names if one in values)
-        return ", ".join(dict.fromkeys(told))
+    def _describe_path_values(self, step: Step, values: Mapping[str, Any], steps: Sequence[Step]) -> str:
+        """Return the values in a step's URL for a message, such as "order = 17", without secrets or tokens."""
+        tokens = self._token_names(steps)
+        descriptions: list[str] = []
+        for name in templates.names(step["target"]):
+            if ":" not in name and name not in tokens and name in values:
+                without_query = templates.as_text(values[name]).partition("?")[0]
+                descriptions.append(f"{name} = {without_query}")
+        return ", ".join(dict.fromkeys(descriptions))
 
-    def _hidden(self, done: ActionResult, values: Mapping[str, Any], steps: Sequence[Step]) -> set[str]:
-        tokens = [*_cookies(done), *(word for one in done.headers.values() for word in one.split())]
-        tokens += [
-            str(values.get(name)) for name in _kept_by(one for one in (*self.sign_in.steps, *steps) if one["signs_in"])
-        ]
+    def _token_names(self, steps: Sequence[Step]) -> set[str]:
+        """Return the names of the values that sign-in steps extract, which may be credentials."""
+        return _names_kept_by(step for step in (*self.sign_in.steps, *steps) if step["signs_in"])
+
+    def _secrets_to_redact(self, result: ActionResult, values: Mapping[str, Any], steps: Sequence[Step]) -> set[str]:
+        """Return the strings that no message may show: secrets, cookies, session headers and tokens."""
+        tokens = _cookie_values(result)
+        for header in result.headers.values():
+            tokens += header.split()
+        tokens += [str(values.get(name)) for name in self._token_names(steps)]
         tokens += [str(values.get(name)) for name in self._private]
-        return {*map(str.strip, self._secrets.values()), *(one for one in tokens if len(one) >= _SHORTEST_HIDDEN)}
+        return {*map(str.strip, self._secrets.values()), *(token for token in tokens if len(token) >= _SHORTEST_HIDDEN)}
 
 
-def _cookies(done: ActionResult) -> list[str]:
-    return [one for jar in done.cookies.values() for one in jar.values()]
+def _cookie_values(result: ActionResult) -> list[str]:
+    values: list[str] = []
+    for jar in result.cookies.values():
+        values.extend(jar.values())
+    return values
 
 
-def _kept_by(steps: Iterable[Step]) -> set[str]:
-    return {name for step in steps for name in step["keep"]}
+def _names_kept_by(steps: Iterable[Step]) -> set[str]:
+    """Return the names of the values that these steps extract from their responses."""
+    names: set[str] = set()
+    for step in steps:
+        names.update(step["keep"])
+    return names
 
 
-def _give(step: Step, values: ChainMap[str, Any], seq: str) -> None:
+def _assign_step_values(step: Step, values: ChainMap[str, Any], seq: str) -> None:
+    """Set {id}, {uuid} and the step's own placeholders in `values`, for attempt number `seq`."""
     if step["id"]:
         values["id"] = step["id"].replace(SEQ, seq)
     if "id" in values.maps[0] or "id" in values.maps[1]:
@@ -154,86 +190,104 @@ def _give(step: Step, values: ChainMap[str, Any], seq: str) -> None:
         values[name] = templates.tree(template, values)
 
 
-async def _until_right(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Answer:
-    begun, pause = time.monotonic(), _FIRST_PAUSE_S
+async def _retry_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Answer:
+    """Repeat a step until its response is as expected. Raises `Wrong` once the step's `wait_s` has passed."""
+    start, pause = time.monotonic(), _FIRST_PAUSE_S
     while True:
         try:
-            return await _once(visit, step, values)
-        except Wrong as wrong:
-            left = min(begun + step["wait_s"], visit.browser.until - _LONGEST_PAUSE_S) - time.monotonic()
-            if left <= 0:
+            return await _try_step(visit, step, values)
+        except Wrong as mismatch:
+            remaining_s = min(start + step["wait_s"], visit.browser.until - _LONGEST_PAUSE_S) - time.monotonic()
+            if remaining_s <= 0:
                 waited = f" within {step['wait_s']:g} s" if step["wait_s"] else ""
-                raise Wrong(wrong.expected + waited, wrong.came, wrong.answer) from None
-        await asyncio.sleep(min(pause, left))
+                raise Wrong(mismatch.expected + waited, mismatch.came, mismatch.answer) from None
+        await asyncio.sleep(min(pause, remaining_s))
         pause = min(_LONGEST_PAUSE_S, 2 * pause)
 
 
-async def _once(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Answer:
-    answer, browser = await visit.ask(step, values), visit.browser
-    for expected, came in differences(answer, step, values):
-        raise Wrong(expected, browser.remark + came, answer)
-    for name, where in step["keep"].items():
-        if (value := kept(answer, where, values, cookies_of_host(browser.cookies, answer.url))) is None:
-            place = ", ".join(f"{kind} {one}" for kind, one in where.items() if one)
-            raise Wrong(f"a value for {name} ({place})", f"none; {answer}", answer)
-        values[name] = browser.linked(name, value, answer, where)
-    browser.headers.update({name.lower(): templates.text(one, values) for name, one in step["then_send"].items()})
-    visit.passed(step, answer, values)
-    return answer
+async def _try_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Answer:
+    """Send a step's request once, check the response, and store the values that it keeps. Raises `Wrong`."""
+    response, browser = await visit.ask(step, values), visit.browser
+    for expected, actual in differences(response, step, values):
+        raise Wrong(expected, browser.remark + actual, response)
+    for name, source in step["keep"].items():
+        if (value := kept(response, source, values, cookies_of_host(browser.cookies, response.url))) is None:
+            location = ", ".join(f"{kind} {selector}" for kind, selector in source.items() if selector)
+            raise Wrong(f"a value for {name} ({location})", f"none; {response}", response)
+        values[name] = browser.linked(name, value, response, source)
+    browser.headers.update(
+        {name.lower(): templates.text(template, values) for name, template in step["then_send"].items()}
+    )
+    visit.passed(step, response, values)
+    return response
 
 
-def _note(done: ActionResult, answer: Answer | None, values: Mapping[str, Any], step: Step) -> None:
-    done.status, done.count, done.places = answer.status if answer else 0, 0, {}
-    done.failure = answer.reply.failure if answer else ""
-    if answer:
-        done.instance = answer.reply.headers.get("x-served-by", "")
-        done.signed_out = (done.step >= 0 and answer.status in (401, 403, *MOVED)) or answer.is_sign_in
-        names = [values[one] for one in ("id", "uuid") if one in values and 200 <= answer.status < 300]
-        done.count = sum(map(answer.document.count, names))
-        if done.count and step.get("closely"):
-            done.places = dict(Counter(place for name in names for place in answer.document.places(name)))
+def _record_response(result: ActionResult, response: Answer | None, values: Mapping[str, Any], step: Step) -> None:
+    """Update `result` from the latest response: status, sign-out, and occurrences of the record's id."""
+    result.status = response.status if response else 0
+    result.count = 0
+    result.places = {}
+    result.failure = response.reply.failure if response else ""
+    if response:
+        result.instance = response.reply.headers.get("x-served-by", "")
+        result.signed_out = (result.step >= 0 and response.status in (401, 403, *MOVED)) or response.is_sign_in
+        record_ids = [values[key] for key in ("id", "uuid") if key in values and 200 <= response.status < 300]
+        result.count = sum(map(response.document.count, record_ids))
+        if result.count and step.get("closely"):
+            locations = Counter[str]()
+            for record_id in record_ids:
+                locations.update(response.document.places(record_id))
+            result.places = dict(locations)
 
 
-async def once(question: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """The query `actions`: performs `steps`."""
-    return asdict(await Performer(question).perform(question["steps"], within, seq=question["seq"]))
+async def once(query: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """Handle the query `actions`: perform its `steps` once, and return the result as a dict."""
+    return asdict(await Performer(query).perform(query["steps"], within, seq=query["seq"]))
 
 
-async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """The query `actions_for_each`: performs `steps` in each of the `sessions`, `at_once` side by side.
+async def for_each(query: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """Handle the query `actions_for_each`: perform its `steps` in each of its `sessions`, `at_once` concurrently.
 
-    A page is fetched once for all if they only `look`. A customer who was signed out signs in again. When the
-    website has stopped answering, the rest are not tried, and `silent` stands for them.
-
-    Otherwise only `shared` steps are fetched once, and afresh for whom that page does not work.
+    If the steps only read (`look`), each page is fetched once for all sessions. Otherwise only steps marked `shared`
+    are, and a session for which the cached page fails fetches it again. A customer who was signed out signs in again.
+    If the website stops responding, the remaining sessions are skipped, and `silent` has the last failure.
     """
-    customer, turn = Performer(question), asyncio.Semaphore(question["at_once"])
-    shares = not question["look"] and any(step.get("shared") for step in question["steps"])
-    cache = Cache() if question["look"] or shares else None
-    end, silent = time.monotonic() + within, list[ActionResult]()
+    customer, slots = Performer(query), asyncio.Semaphore(query["at_once"])
+    shares = not query["look"] and any(step.get("shared") for step in query["steps"])
+    cache = Cache() if query["look"] or shares else None
+    deadline, recent_failures = time.monotonic() + within, list[ActionResult]()
 
-    async def one(own: Session) -> dict[str, Any] | None:
+    async def perform_in_session(overrides: Session) -> dict[str, Any] | None:
+        """Perform the steps in one session. Return None if it is skipped, for lack of time or after many failures."""
         nonlocal cache
-        async with turn:
-            if end - time.monotonic() < question["each_s"] or len(silent) >= _SILENT:
+        async with slots:
+            if deadline - time.monotonic() < query["each_s"] or len(recent_failures) >= _MAX_CONSECUTIVE_FAILURES:
                 return None  # left for the next query
-            done = await customer.perform(question["steps"], question["each_s"], own, cache=(used := cache))
-            if shares and used is not None and done.step >= 0 and 0 < done.status < 500:
-                was_refused = not question["steps"][done.step]["shared"]  # as for a token that is good only once
+            used_cache = cache
+            result = await customer.perform(query["steps"], query["each_s"], overrides, cache=used_cache)
+            if shares and used_cache is not None and result.step >= 0 and 0 < result.status < 500:
+                was_refused = not query["steps"][result.step]["shared"]  # as for a token that is good only once
                 fresh = None if was_refused else Cache()
-                left = min(question["each_s"], end - time.monotonic())
-                if (done := await customer.perform(question["steps"], left, own, cache=fresh)).step < 0:
+                timeout = min(query["each_s"], deadline - time.monotonic())
+                if (result := await customer.perform(query["steps"], timeout, overrides, cache=fresh)).step < 0:
                     cache = fresh
-            whole = {**own, "values": {**question["session"]["values"], **own["values"]}}
-            mine = Performer({**question, "session": whole}) if "cookies" in own else customer
-            if done.signed_out and (signing := mine.sign_in_again(end - time.monotonic())):
+            session = {**overrides, "values": {**query["session"]["values"], **overrides["values"]}}
+            performer = Performer({**query, "session": session}) if "cookies" in overrides else customer
+            if result.signed_out and (signing := performer.sign_in_again(deadline - time.monotonic())):
                 if (signed := await signing).step >= 0:
-                    return {**asdict(signed), "step": 0, "status": 0, "came": f"no new sign-in: {signed.came}"}
-                old = _kept_by(step for step in question["sign_in"] if not step["writes"])
-                values = {"values": {name: value for name, value in own["values"].items() if name not in old}}
-                done = await mine.perform(question["steps"], min(question["each_s"], end - time.monotonic()), values)
-            silent[:] = [*silent, done] if done.came and not 0 < done.status < 500 else []
-            return asdict(done)
+                    return {**asdict(signed), "step": 0, "status": 0, "came": f"could not sign in again: {signed.came}"}
+                stale_names = _names_kept_by(step for step in query["sign_in"] if not step["writes"])
+                values = {
+                    "values": {name: value for name, value in overrides["values"].items() if name not in stale_names}
+                }
+                result = await performer.perform(
+                    query["steps"], min(query["each_s"], deadline - time.monotonic()), values
+                )
+            recent_failures[:] = [*recent_failures, result] if result.came and not 0 < result.status < 500 else []
+            return asdict(result)
 
-    found = await asyncio.gather(*map(one, question["sessions"]))
-    return {"done": found, "silent": asdict(silent[-1]) if len(silent) >= _SILENT else None}
+    results = await asyncio.gather(*map(perform_in_session, query["sessions"]))
+    return {
+        "done": results,
+        "silent": asdict(recent_failures[-1]) if len(recent_failures) >= _MAX_CONSECUTIVE_FAILURES else None,
+    }

@@ -12,39 +12,43 @@ _PLACEHOLDER = re.compile(r"\{(\{[A-Za-z_]\w*\})\}|\{((?:secret|env):[^{}]*|[A-Z
 
 
 class NoValue(Exception):
-    """A placeholder for which nothing has been kept or given; its name is the argument."""
+    """A placeholder has no value. The argument is its name."""
 
 
 def as_text(value: Any) -> str:
+    """Return a string unchanged, and any other value as JSON."""
     return value if isinstance(value, str) else exact.dumps(value, ensure_ascii=False)
 
 
 def names(template: str) -> list[str]:
-    return [one[2] for one in _PLACEHOLDER.finditer(template) if one[2]]
+    """Return the names of the placeholders in a template."""
+    return [match[2] for match in _PLACEHOLDER.finditer(template) if match[2]]
 
 
 def is_whole(template: str) -> bool:
-    """Whether it is one placeholder and nothing else."""
-    return bool((whole := _PLACEHOLDER.fullmatch(template)) and whole[2])
+    """Return whether the template consists of exactly one placeholder."""
+    match = _PLACEHOLDER.fullmatch(template)
+    return bool(match and match[2])
 
 
 def text(template: str, values: Mapping[str, Any], escape: Callable[[str], str] = str) -> str:
-    """Raises NoValue."""
-    return _PLACEHOLDER.sub(lambda one: one[1] or escape(as_text(_value(one[2], values))), template)
+    """Replace each placeholder with its value, passed through `escape`. Raises `NoValue` if one is missing."""
+    return _PLACEHOLDER.sub(lambda match: match[1] or escape(as_text(_require_value(match[2], values))), template)
 
 
 def tree(template: Any, values: Mapping[str, Any]) -> Any:
-    """The same in JSON. A text that is one placeholder becomes that value, which may be a number."""
+    """Fill the placeholders throughout a JSON value. A string that is just one placeholder takes that value's type."""
     if isinstance(template, dict):
-        return {text(key, values): tree(one, values) for key, one in template.items()}
+        return {text(key, values): tree(item, values) for key, item in template.items()}
     if isinstance(template, list):
-        return [tree(one, values) for one in template]
+        return [tree(item, values) for item in template]
     if not isinstance(template, str):
         return template
-    return _value(template[1:-1], values) if is_whole(template) else text(template, values)
+    return _require_value(template[1:-1], values) if is_whole(template) else text(template, values)
 
 
-def _value(name: str, values: Mapping[str, Any]) -> Any:
+def _require_value(name: str, values: Mapping[str, Any]) -> Any:
+    """Return a placeholder's value, or raise `NoValue`."""
     if name not in values:
         raise NoValue(name)
     return values[name]
