@@ -327,7 +327,7 @@ def test_a_rate_limit_is_no_outage_and_hides_no_write(lab: Lab, limited: str) ->
     scenario.served()
     seen = scenario.ledger()
     assert (len(refused), scenario.errors(), wrong(seen), seen.confirmed) == (2, set(), {}, len(lab.shop.orders) - 1)
-    assert any("429" in reason for reason in scenario.world.traffic.rate_limit()) is (limited == "POST")
+    assert any("with status 429" in reason for reason in scenario.world.traffic.rate_limit()) is (limited == "POST")
 
 
 def test_a_journey_that_only_reads_has_no_ledger_and_is_the_only_traffic(lab: Lab) -> None:
