@@ -150,7 +150,7 @@ def test_a_proxy_that_knows_no_such_service_is_noticed(running: ProxyCluster, sc
     with raises_explained(Unknown, headline="no route.*gateway.*stock service and"):
         proxy.route("gateway")
     fault = replace(proxy, routes={"gateway": "unknown"}).disturbance("gateway", "kind=cut", 20)
-    with pytest.raises(FaultFailed, match="must be disturbed"):
+    with pytest.raises(FaultFailed, match="must apply the fault"):
         scene.runner.inject(fault, within=0.1)
 
 

@@ -197,7 +197,7 @@ def test_a_job_that_gets_the_requests_of_customers_is_one_clear_cause() -> None:
 
 
 def test_a_service_that_leads_to_a_port_where_nobody_listens_is_one_clear_cause() -> None:
-    told = "nginx-service leads to port 8001, where no process listens: 10.0.0.1"
+    told = "nginx-service routes to port 8001, where no process listens: 10.0.0.1"
     assert [told] == [cause for cause in diagnosis.known_causes(shop(target=8001)) if "listens" in cause]
 
 

@@ -79,7 +79,7 @@ def test_a_cut_off_primary_is_kept_by_the_upper_bound_and_broken_by_the_lower() 
     stops(cut_off(44.4))
     with raises_explained(Unknown, headline="too close.*limit"):
         stops(cut_off(44.8))
-    with raises_explained(Broken, observation="leader.*confirming") as broken:
+    with raises_explained(Broken, observation="primary.*confirming") as broken:
         stops(cut_off(45.3))
     assert broken.value.explanation.observations[0] == "no synchronous replica"
     with raises_explained(Broken, headline=r"confirmed.* 5\d\.\d s.* 45 s"):
@@ -95,7 +95,7 @@ def test_writes_that_are_confirmed_after_the_cut_has_healed_do_not_count() -> No
 
 def test_a_writer_that_raises_does_not_show_that_the_member_has_stopped() -> None:
     beside = attempts(MINORITY, 90.0, IN_EFFECT, outcome="info", error="defect of the observer: KeyError: 'x'")
-    with raises_explained(Unknown, headline="not work.*defect of the observer"):
+    with raises_explained(Unknown, headline="failed.*defect of the observer"):
         stops(failover(attempts(DIRECT), beside=beside))
 
 
@@ -113,13 +113,13 @@ def test_writes_that_still_hang_after_the_limit_are_waited_for() -> None:
 
 
 def test_a_partition_without_evidence_never_passes() -> None:
-    with raises_explained(Unknown, headline=" 0 of 10 writes"):
+    with raises_explained(Unknown, headline=" 0 of the required 10 writes"):
         stops(failover(attempts(DIRECT), beside=attempts(MINORITY, 90.0, IN_EFFECT, lasts=40)))
-    with raises_explained(Unknown, headline="longer than 61 s"):
+    with raises_explained(Unknown, headline="more than 61 s"):
         stops(cut_off(1), 56)
-    with raises_explained(Unknown, headline="the connection leads to db-9"):
+    with raises_explained(Unknown, headline="the writer is connected to db-9"):
         stops(cut_off(1), beside=replace(BESIDE, leader="db-9"))
-    with raises_explained(Unknown, headline="the fault has hit"):
+    with raises_explained(Unknown, headline="the fault hit"):
         stops(cut_off(1), noun="cache")
 
 

@@ -199,13 +199,13 @@ def test_a_percentage_becomes_a_share_of_the_incoming_packets(scenario: Any, clo
 
 
 def test_a_fault_without_effect_is_rejected(scenario: Any, cloud: Cloud) -> None:
-    with raises_explained(Unknown, headline="0 % is no fault"):
+    with raises_explained(Unknown, headline="0 % has no effect"):
         disturbances.losing(0, 9)
-    with raises_explained(Unknown, headline="5 seconds late at most"):
+    with raises_explained(Unknown, headline="at most 5 seconds"):
         disturbances.delayed(6, 9)
     with raises_explained(Unknown, headline="no other ready pod"):
         VICTIMS["every instance of the website"].suffer(scenario(), "is cut off from the others", 9)
-    with raises_explained(Unknown, headline="possible.*is silent"):
+    with raises_explained(Unknown, headline="Use.*is silent"):
         VICTIMS["the name service"].disturb(scenario(), disturbances.losing(5, 9))
     assert cloud.jobs == {}
 
@@ -243,7 +243,7 @@ def test_the_only_claim_of_a_container_is_filled_and_none_is_guessed(
     fault: Any = disturbances.full(9)(server, server.ready_pods())
     assert (type(fault), fault.folder) == (kind, "/data")
     spec["volumes"][0] = {"name": "tmp", "persistentVolumeClaim": {"claimName": "b"}}
-    with raises_explained(Unknown, headline="key `volume`"):
+    with raises_explained(Unknown, headline="set `volume`"):
         disturbances.full(9)(server, server.ready_pods())
 
 
@@ -283,7 +283,7 @@ def test_a_pod_that_would_stay_in_its_service_cannot_stand_for_a_lost_node(
     scenario: Any, cloud: Cloud, probe: Json
 ) -> None:
     cloud.pod("notes-0")["spec"]["containers"][0]["readinessProbe"] = probe
-    with pytest.raises(Skipped, match="cutting notes-0 off would not stand for the loss of its node"):
+    with pytest.raises(Skipped, match="cutting notes-0 off would not simulate the loss of its node"):
         lost_nodes.node_lost(scenario(), "two", 60, "power-off")
 
 

@@ -76,8 +76,8 @@ def test_a_stopped_workload_has_no_pods_and_gets_its_replicas_back() -> None:
     with pytest.raises(FaultFailed, match="must be gone"):
         fault.verify_injected(fake.as_cluster(), 0.05)
     fake.delete("pods", "django-a", "shop")
-    assert fault.verify_injected(fake.as_cluster(), 1) == "django has no replica"
-    with pytest.raises(Refusal, match="stopped already"):
+    assert fault.verify_injected(fake.as_cluster(), 1) == "django has no replicas"
+    with pytest.raises(Refusal, match="already scaled down"):
         Workload(system, "application").stopped(pods, 20.0).precheck(fake.as_cluster())
     (remedy,) = fault.remedies()
     assert isinstance(remedy, ByPatch)
@@ -85,7 +85,7 @@ def test_a_stopped_workload_has_no_pods_and_gets_its_replicas_back() -> None:
     with pytest.raises(FaultFailed, match="no replica"):
         fault.verify_reverted(fake.as_cluster(), 1)
     fault.revert(fake.as_cluster())
-    assert fault.verify_reverted(fake.as_cluster(), 1) == "django is to have 2 replicas again"
+    assert fault.verify_reverted(fake.as_cluster(), 1) == "django is scaled back to 2 replicas"
 
 
 class FakeJobs(FakeCluster):
@@ -199,7 +199,7 @@ def test_a_load_that_finds_no_room_says_so() -> None:
     full = {"type": "PodScheduled", "status": "False", "message": "0/3 nodes are available: 3 Insufficient cpu"}
     body = {"metadata": {"name": "l", "labels": {"job-name": load.name}}, "status": {"phase": "Pending"}}
     fake.put("pods", {**body, "status": {"phase": "Pending", "conditions": [full]}}, "holdfast")
-    assert load.held_up() == "cannot be placed: 0/3 nodes are available: 3 Insufficient cpu"
+    assert load.held_up() == "cannot be scheduled: 0/3 nodes are available: 3 Insufficient cpu"
 
 
 def test_a_rejected_load_pod_reports_the_api_error() -> None:

@@ -125,7 +125,7 @@ def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "si
 
 @pytest.mark.parametrize("since", [0, 7, 14.9])
 def test_a_crash_looping_pod_is_not_ready_between_crashes(since: float) -> None:
-    told = ["db-0 restarts again and again: sidecar (Error, exit code 1)"]
+    told = ["db-0 keeps restarting: sidecar (Error, exit code 1)"]
     assert seen_at_noon(restarted=5, lasted=15, since=since) == told
 
 

@@ -27,7 +27,7 @@ PART_CASES: list[tuple[dict[str, Any], str]] = [
     ({"pods": [], "desired": 0}, "scheduler celery-beat has 0 of 1 replicas"),
     ({"pods": [replace(POD, ready=False)]}, "has 0 of 1 replicas"),
     ({"pods": [replace(POD, leaving=True)]}, "has 0 of 1 replicas"),
-    ({"pods": [replace(POD, revision="r0")]}, "db-0 of an older revision"),
+    ({"pods": [replace(POD, revision="r0")]}, "pods of an older revision: db-0"),
     ({"pods": [POD, replace(POD, uid="u1")]}, "has 2 replicas instead of 1"),
     ({"exact": False, "desired": 2}, "has 1 of the 2 replicas it is set to"),
     ({"pods": [replace(POD, ready=False, trouble="cannot start: x")]}, "db-0 cannot start: x"),
@@ -46,7 +46,7 @@ def test_an_unhealthy_workload_is_reported(change: dict[str, Any], words: str) -
 
 
 def test_a_system_without_workloads_is_not_healthy() -> None:
-    assert "no part at all" in mismatch(are_complete(), [])
+    assert "no workload was found" in mismatch(are_complete(), [])
 
 
 def waiting(reason: str, message: str) -> dict[str, Any]:
@@ -84,7 +84,7 @@ def test_a_pod_is_read() -> None:
     back = {"state": {"running": {}}, "lastState": killed, "restartCount": 1}
     assert read_pod(body("c", containerStatuses=[back])).last_end == "Error, exit code 137, at 2026-01-02T03:04:05Z"
     unplaced = {"type": "PodScheduled", "status": "False", "message": "0/3 nodes"}
-    assert read_pod(body("b", conditions=[unplaced])).trouble == "cannot be placed: 0/3 nodes"
+    assert read_pod(body("b", conditions=[unplaced])).trouble == "cannot be scheduled: 0/3 nodes"
 
 
 class FakeCluster:
@@ -154,10 +154,10 @@ ADDRESS = Address(
     [
         ({"exists": False}, "does not exist"),
         ({"ports": frozenset()}, "lacks the ports 6379"),
-        ({"leads_to": frozenset()}, "leads nowhere"),
-        ({"arrivals": []}, "redis leads from 6379 to a port that no pod has"),
-        ({"leads_to": frozenset({"a", "b"})}, "leads to b, where no ready part"),
-        ({"should_lead_to": frozenset({"a", "c"})}, "does not lead to the ready c"),
+        ({"leads_to": frozenset()}, "has no ready endpoints"),
+        ({"arrivals": []}, "redis maps 6379 to a targetPort that no pod has"),
+        ({"leads_to": frozenset({"a", "b"})}, "not ready pods of its workload: b"),
+        ({"should_lead_to": frozenset({"a", "c"})}, "does not route to the ready pods at c"),
         (
             {"leads_to": frozenset({"a", "b"}), "strangers": {"b": "a-migration"}, "owner": "StatefulSet redis"},
             "the Service redis also leads to pod a-migration, which does not belong to the StatefulSet redis",

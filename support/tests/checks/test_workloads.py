@@ -139,7 +139,7 @@ def test_long_requests_that_end_well_are_accepted() -> None:
         (replace(LONG, text="sku\n# end 19\n"), "answered 200, not to its end"),
         (
             replace(LONG, status=503, text='{"error": "database_unavailable", "reason": "gone"}'),
-            'answered 503, not to its end (database_unavailable (the answer says "gone"))',
+            'answered 503, not to its end (database_unavailable (the response says "gone"))',
         ),
     ],
 )

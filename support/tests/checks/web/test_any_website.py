@@ -201,7 +201,7 @@ def test_the_cause_of_an_outage_is_listed_first(world: World) -> None:
     seen: Any = world.installation.observer
     seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
     told = ingress_nodes.visit(world.installation).late_or_failed(2)
-    assert told[0] == "notes leads to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
+    assert told[0] == "notes routes to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
     assert told[1].startswith("through the Service notes: ")
 
 
@@ -304,10 +304,13 @@ CUT = ["no answer: the line was cut"]
     ("answer", "told"),
     [
         (ExecResult("7\n8\n", "", 0), ""),
-        (ExecResult("", "", PROCESS_1), "process 1 of home/notes-0 does the work itself"),
+        (ExecResult("", "", PROCESS_1), "the server in home/notes-0 runs as PID 1"),
         (ExecResult("", "sh: 3: hash: sort: not found\n", 1), "the image of home/notes-0 lacks `sort`; "),
         (ExecResult("", "sh: line 9: cat: command not found", 127), "the image of home/notes-0 lacks `cat`; "),
-        (ExecResult("", "no sh", 127), "a script of sh, awk, grep and sort fails in home/notes-0 (no sh)"),
+        (
+            ExecResult("", "no sh", 127),
+            "the script that finds processes with sh, awk, grep and sort failed in home/notes-0 (no sh)",
+        ),
     ],
 )
 def test_a_server_that_is_process_1_is_not_frozen(world: World, home: Home, answer: ExecResult, told: str) -> None:

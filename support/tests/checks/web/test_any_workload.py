@@ -225,7 +225,7 @@ def test_health_is_checked_at_its_own_port(tmp_path: Path, home: Home, ip: str, 
     observer: Any = world.installation.observer
     observer.ask_http = lambda asked, **_: HttpAnswer(200 if asked == url else 404, {}, "", 0.0, "")
     assert world.the(Workload, "server").silence(ip, 1, 8000) == ""
-    assert world.the(Workload, "server").silence("10.0.0.2", 1, 8000) == "answers 404"
+    assert world.the(Workload, "server").silence("10.0.0.2", 1, 8000) == "fails its health check: 404"
 
 
 def asking(cpu: str, **more: str) -> Json:

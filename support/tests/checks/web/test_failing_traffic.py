@@ -188,7 +188,7 @@ def test_a_fault_without_a_warm_up_or_marks_is_refused_too(site):
         (pod, _) = world.installation.parts.ready_pods("server")
         injector(world).inject(PodDeleted("home", pod.name, by_force=True), [], [pod])
 
-    assert "nothing was broken" in refused(site, site.visited(), inject).sentence
+    assert "no fault was injected" in refused(site, site.visited(), inject).sentence
 
 
 @pytest.mark.parametrize("fault", FAULTS)

@@ -241,10 +241,10 @@ def test_no_fault_is_injected_unless_workers_keep_up_and_a_job_is_seen_running(w
 @pytest.mark.parametrize(
     ("keys", "told"),
     [
-        ({"job": "exprts"}, "which is no action"),
+        ({"job": "exprts"}, "which is not an action"),
         ({"job": "exports"}, "needs `running`"),
         ({"job": "looks", "running": "looks"}, "needs `confirmed_by`"),
-        ({"job": "exports", "running": "exports"}, "which writes"),
+        ({"job": "exports", "running": "exports"}, "that action writes data"),
     ],
 )
 def test_a_job_that_cannot_be_followed_is_a_mistake_in_the_profile(keys, told):

@@ -85,8 +85,8 @@ def test_lost_and_duplicate_writes_are_reported(notes: Notes, write: dict[str, A
     scenario = notes.written(write)
     scenario.ledger()
     notes.notes.append(next(note for note in notes.notes if note[10:16] == "000007"))
-    assert told(scenario.ledger()).endswith(" confirmed, 1 is there twice")
-    assert "there twice: writes-000007" in scenario.ledger().listing()
+    assert told(scenario.ledger()).endswith(" confirmed, 1 is duplicated")
+    assert "duplicated: writes-000007" in scenario.ledger().listing()
     notes.notes = [note for note in notes.notes if note[10:16] > "000003"]
     assert told(scenario.ledger()).startswith("acknowledged writes are missing: 4")
 
@@ -104,7 +104,7 @@ def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
     scenario.tried(1)
     seen = scenario.ledger()
     assert seen.phantom
-    assert "there although refused" in told(seen)
+    assert "stored although rejected" in told(seen)
 
 
 def test_too_few_writes_are_inconclusive(notes: Notes) -> None:
@@ -113,7 +113,7 @@ def test_too_few_writes_are_inconclusive(notes: Notes) -> None:
 
 
 def test_a_page_that_also_shows_unwritten_records_proves_nothing(notes: Notes) -> None:
-    with raises_explained(Unknown, observation="as often.*never written"):
+    with raises_explained(Unknown, observation="not distinguish.*never written"):
         notes.written({**IN_LIST, "read": "/"})
 
 
@@ -182,8 +182,8 @@ def test_any_field_name_is_accepted(notes: Notes, name: str) -> None:
 @pytest.mark.parametrize(
     ("change", "said"),
     [
-        ({"body": {}}, "could be known again"),
-        ({"id": "order.id", "read": "/orders"}, r"read must have \{id\}"),
+        ({"body": {}}, "could not be identified"),
+        ({"id": "order.id", "read": "/orders"}, r"`read` must contain \{id\}"),
     ],
 )
 def test_a_template_by_which_nothing_can_be_found_is_refused(change: dict[str, Any], said: str) -> None:

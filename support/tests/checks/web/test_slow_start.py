@@ -66,7 +66,7 @@ def test_a_refused_crash_names_the_ephemeral_container_that_stays(site, monkeypa
     monkeypatch.setattr(sigkill, "out_of_reach", lambda *_: "it has no shell")
     monkeypatch.setattr(ephemeral, "attach", attach)
     pod = world.installation.parts.ready_pods("server")[0]
-    with raises_explained(TrafficFails, headline="nothing was broken", note=f"holdfast-crash-1 to {pod.name}"):
+    with raises_explained(TrafficFails, headline="no fault was injected", note=f"holdfast-crash-1 to {pod.name}"):
         injector(world).inject(PodsKilled("home", [pod.name]), [], [pod])
 
 
