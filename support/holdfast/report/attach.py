@@ -1,7 +1,7 @@
-"""Attachments to the report; texts are redacted on the way in.
+"""Adds attachments to the Allure report, with secrets masked.
 
-An attachment lands on the step that runs, else on the scenario, else on the run as a whole. Without the report's
-formatter (a unit test, `behave -f plain` without configuration) these functions do nothing.
+An attachment goes to the running step, or else to the running scenario, or else to the run. These functions do nothing
+if the report's formatter is not active, as in a unit test or in `behave -f plain` without configuration.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class Attachment:
     kind: str = "text"
 
 
-_TYPES = {
+_ALLURE_TYPES = {
     "text": AttachmentType.TEXT,
     "json": AttachmentType.JSON,
     "svg": AttachmentType.SVG,
@@ -45,7 +45,8 @@ _TABLE_STYLE = (
 
 
 def attach(attachment: Attachment) -> None:
-    allure.attach(redact(attachment.body), attachment.name, _TYPES[attachment.kind])
+    """Add an attachment to the running step or scenario in the report. Secrets in it are masked."""
+    allure.attach(redact(attachment.body), attachment.name, _ALLURE_TYPES[attachment.kind])
 
 
 def attach_all(attachments: Iterable[Attachment]) -> None:
@@ -59,41 +60,47 @@ def attach_text(name: str, text: str) -> None:
 
 
 def attach_json(name: str, value: Any) -> None:
-    """Attaches a value as indented JSON; what JSON does not know is shown as text."""
+    """Attach a value as indented JSON. Objects that JSON cannot serialise are converted to strings."""
     attach(Attachment(name, json.dumps(redact_tree(value), indent=2, ensure_ascii=False, default=str), "json"))
 
 
-def read_attached(told: Mapping[str, Any], results: Path, name: str) -> Iterator[Any]:
-    """The values that `attach_json` stored under this name in a result or its steps."""
-    for attachment in told.get("attachments", ()):
+def read_attached(raw_result: Mapping[str, Any], results_dir: Path, name: str) -> Iterator[Any]:
+    """Yield the values that `attach_json` stored under this name in an Allure result or its steps."""
+    for attachment in raw_result.get("attachments", ()):
         if attachment["name"] == name:
-            yield json.loads((results / attachment["source"]).read_text(encoding="utf-8"))
-    for step in told.get("steps", ()):
-        yield from read_attached(step, results, name)
+            yield json.loads((results_dir / attachment["source"]).read_text(encoding="utf-8"))
+    for step in raw_result.get("steps", ()):
+        yield from read_attached(step, results_dir, name)
 
 
 def attach_svg(name: str, svg: str) -> None:
-    """Attaches a drawing, such as a chart of holdfast.report.charts, and shows it on the scenario's page."""
+    """Attach an SVG image, such as a chart, and also show it inline on the scenario's page."""
     attach(Attachment(name, svg, "svg"))
-    coded = base64.b64encode(redact(svg).encode()).decode("ascii")
-    _show(f'<img alt="{html.escape(name)}" src="data:image/svg+xml;base64,{coded}" style="width:100%">')
+    encoded = base64.b64encode(redact(svg).encode()).decode("ascii")
+    _append_to_description(
+        f'<img alt="{html.escape(name)}" src="data:image/svg+xml;base64,{encoded}" style="width:100%">'
+    )
 
 
 def attach_figures(rows: Iterable[Sequence[Any]]) -> None:
-    """Attaches a verdict's measurements as rows of name, value and basis, and shows them on the scenario's page."""
+    """Attach a table of measurements, and also show it inline on the scenario's page.
+
+    Each row has a name, a value, and what the value depends on.
+    """
     figures = table("figures", ("Figure", "Value", "Depends on"), rows)
     attach(figures)
-    start, end = figures.body.index("</caption>") + len("</caption>"), figures.body.index("</table>")
-    _show(f"<table>{redact(figures.body[start:end])}</table>")
+    start = figures.body.index("</caption>") + len("</caption>")
+    end = figures.body.index("</table>")
+    _append_to_description(f"<table>{redact(figures.body[start:end])}</table>")
 
 
 def show_paragraph(text: str) -> None:
     """Show a paragraph of plain text on the scenario's page."""
-    _show(f"<p>{html.escape(redact(text))}</p>")
+    _append_to_description(f"<p>{html.escape(redact(text))}</p>")
 
 
-def _show(fragment: str) -> None:
-    """Appends HTML to the running scenario's description (see listener)."""
+def _append_to_description(fragment: str) -> None:
+    """Append HTML to the running scenario's description. See `HoldfastListener.add_description_html`."""
     allure.dynamic.description_html(fragment)  # type: ignore[no-untyped-call]
 
 
@@ -103,11 +110,12 @@ def attach_table(name: str, headings: Sequence[str], rows: Iterable[Sequence[Any
 
 
 def table(name: str, headings: Sequence[str], rows: Iterable[Sequence[Any]]) -> Attachment:
-    """The attachment that attach_table attaches."""
+    """Build an HTML table as an `Attachment`, without attaching it. Secrets in its cells are masked."""
     head = "".join(f"<th>{html.escape(heading)}</th>" for heading in headings)
-    body = "".join(
-        "<tr>" + "".join(f"<td>{html.escape(str(redact_tree(cell)))}</td>" for cell in row) + "</tr>" for row in rows
-    )
+    body = ""
+    for row in rows:
+        cells = "".join(f"<td>{html.escape(str(redact_tree(cell)))}</td>" for cell in row)
+        body += f"<tr>{cells}</tr>"
     text = (
         f'<!doctype html><html><head><meta charset="utf-8"><style>{_TABLE_STYLE}</style></head><body><table>'
         f"<caption>{html.escape(name)}</caption><tr>{head}</tr>{body}</table></body></html>"

@@ -16,37 +16,41 @@ from holdfast.report.labels import history_id_of
 from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import RED, last_told
 
-CIRCUMSTANCES = "circumstances"  # label that carries the digest from circumstances_of
-SETTINGS = "settings"  # label of a result with something to change: what a change would alter
-_UNSTABLE = "Unstable: it is green now, but was red before, and nothing has been changed."
+CIRCUMSTANCES = "circumstances"  # the result label that holds the digest from `circumstances_of`
+SETTINGS = "settings"  # the result label that records the settings that a suggested fix would change
+_UNSTABLE = "Unstable: the scenario passed now but not in an earlier attempt, although nothing was changed."
 
 
 def red_results(results: Path) -> dict[str, Mapping[str, Any]]:
-    """The results in a folder whose last attempt was red, by history ID."""
-    return {str(told["historyId"]): told for told in last_told(results) if told["status"] in RED}
+    """Return the Allure results of the scenarios whose last attempt failed or was inconclusive, by history id."""
+    return {str(result["historyId"]): result for result in last_told(results) if result["status"] in RED}
 
 
-def circumstances_of(scenario: Any, platform: str) -> str:
-    """A digest of the scenario's steps and the system's configuration."""
+def circumstances_of(scenario: Any, platform_config: str) -> str:
+    """Return a digest of the scenario's steps and the platform's configuration, to detect changes between attempts."""
     tables = [[row.cells for row in step.table] for step in scenario.all_steps if step.table]
-    return str(md5(platform, *((step.name, step.text) for step in scenario.all_steps), tables))
+    return str(md5(platform_config, *((step.name, step.text) for step in scenario.all_steps), tables))
 
 
 def settings_before(scenario: Any) -> str | None:
-    """The label SETTINGS of its last attempt in this run's folder, if that was red and has one."""
+    """Return the settings that were recorded when this scenario last failed in this run's results folder.
+
+    Return None if its last attempt did not fail, or has no `SETTINGS` label.
+    """
     labels = red_results(results_dir()).get(history_id_of(scenario), {}).get("labels", ())
-    return next((str(one.get("value", "")) for one in labels if one["name"] == SETTINGS), None)
+    return next((str(label.get("value", "")) for label in labels if label["name"] == SETTINGS), None)
 
 
-def contradiction(earlier: Mapping[str, Any] | None, circumstances: str) -> Explanation | str:
-    """Explain why a pass after this red result is flaky. Return an empty string if something was changed in between.
+def contradiction(earlier: Mapping[str, Any] | None, config_digest: str) -> Explanation | str:
+    """Return the message for a flaky scenario, which passes now although its `earlier` attempt failed.
 
-    An attempt that ended before its digest was recorded does not count.
+    Return "" if there is no such attempt, or if `config_digest` shows that the steps or the platform have changed
+    since. An attempt that ended before its digest was recorded does not count.
     """
     if earlier is None:
         return ""
     for label in earlier["labels"]:
-        if label["name"] == CIRCUMSTANCES and label.get("value") == circumstances:
+        if label["name"] == CIRCUMSTANCES and label.get("value") == config_digest:
             return unstable_message(earlier)
     return ""
 

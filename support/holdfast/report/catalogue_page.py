@@ -1,4 +1,4 @@
-"""The page of the catalogue: every promise with its scenarios, its last result, its sabotages and their last proofs."""
+"""Renders catalogue.html, which lists each promise with its scenarios, its last result and its sabotages."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.report.model import promise_verdict
 from holdfast.report.proofs import Proof
 from holdfast.report.redaction import redact
 from holdfast.report.scripts import ScriptResult, script_results
-from holdfast.report.verdict import Judged
+from holdfast.report.verdict import Judged, verdict_label
 
 _STYLE = """
 :root{color-scheme:light dark;--kept:#2e8b57;--red:#c0392b;--dim:#8889}
@@ -31,12 +31,12 @@ tr{border-bottom:1px solid var(--dim);padding:.6rem 0}}
 .kept,.caught{color:var(--kept);font-weight:600}.broken,.missed{color:var(--red);font-weight:600}
 ul{margin:.2rem 0 0;padding-left:1.1rem}
 """
-_SHOWN = 160  # characters of a message; the whole one is in the report
+_MAX_MESSAGE_CHARS = 160  # the report has the full message
 
 
 @dataclass(frozen=True, slots=True)
 class Breakage:
-    """A sabotage in words."""
+    """The id of a sabotage, and a description of what it deliberately breaks."""
 
     id: str
     change: str
@@ -44,18 +44,18 @@ class Breakage:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One promise as the page shows it. `judged` is its last word, `run` the run that said it."""
+    """One promise on the catalogue page. `judged` is its latest result, and `run` names the run that produced it."""
 
     id: str
     title: str
-    capability: str  # with the system that has it
+    capability: str  # includes the name of the system
     limit: str = ""
     source: str = ""
     scenarios: Sequence[str] = field(default_factory=tuple)
     judged: Judged | None = None
     run: str = ""
     breakages: Sequence[Breakage] = field(default_factory=tuple)
-    tests: str = ""  # of the project itself, which cover it
+    tests: str = ""  # holdfast's own tests that cover the promise
     untested: str = ""  # what those tests do not cover
 
 
@@ -66,22 +66,27 @@ def render(
     run_name: str,
     document: Iterable[Part] = (),
 ) -> str:
-    """The page as one file that opens anywhere; at its end each part of the owners' documents with its verdict."""
-    title, told = "Catalogue of promises", [f"Run of {when_run(run_name)}", *head] if head else []
-    parts = [f"<h1>{title}</h1>", *(f'<p class="head">{_text(line)}</p>' for line in told)]
+    """Render the catalogue as a self-contained HTML page.
+
+    `head` has the summary lines for the top. `document` has the sections of the teams' requirements documents, which
+    are listed at the end with their verdicts.
+    """
+    title = "Catalogue of promises"
+    header_lines = [f"Run of {when_run(run_name)}", *head] if head else []
+    blocks = [f"<h1>{title}</h1>", *(f'<p class="head">{_escape(line)}</p>' for line in header_lines)]
     document = list(document)
-    parts += _script_tables(entries, document)
+    blocks += _render_script_tables(entries, document)
     for capability, group in groupby(entries, key=lambda entry: entry.capability):
-        rows = "".join(_row(entry, proofs) for entry in group)
+        rows = "".join(_render_promise_row(entry, proofs) for entry in group)
         heading = "<tr><th>Id</th><th>Promise</th><th>Last result</th><th>Broken on purpose</th></tr>"
-        parts.append(f"<h2>{_text(capability)}</h2><table>{heading}{rows}</table>")
-    known = {entry.id: entry for entry in entries}
-    for (system, group), asked in groupby(document, key=lambda part: (part.system, part.group)):
-        rows = "".join(_asked(part, known) for part in asked)
+        blocks.append(f"<h2>{_escape(capability)}</h2><table>{heading}{rows}</table>")
+    entries_by_id = {entry.id: entry for entry in entries}
+    for (system, group), parts in groupby(document, key=lambda part: (part.system, part.group)):
+        rows = "".join(_render_requirement_row(part, entries_by_id) for part in parts)
         heading = f"{system}, the owner's document: {group}"
-        parts.append(f'<h2>{_text(heading)}</h2><table class="asked">{rows}</table>')
+        blocks.append(f'<h2>{_escape(heading)}</h2><table class="asked">{rows}</table>')
     start = f'<!doctype html><html lang="en"><head><meta charset="utf-8"><title>{title}</title><style>{_STYLE}</style>'
-    return redact(f"{start}</head><body>{''.join(parts)}</body></html>")
+    return redact(f"{start}</head><body>{''.join(blocks)}</body></html>")
 
 
 def own_tests_status(untested: str) -> str:
@@ -89,71 +94,92 @@ def own_tests_status(untested: str) -> str:
     return "partly covered by holdfast's own tests" if untested else "covered by holdfast's own tests"
 
 
-def _script_tables(entries: Sequence[Entry], document: Sequence[Part]) -> list[str]:
+def _render_script_tables(entries: Sequence[Entry], document: Sequence[Part]) -> list[str]:
     """Render a table of test scripts for each system that has results."""
     verdicts = {entry.id: promise_verdict(entry.judged) for entry in entries if entry.judged}
     tables = []
     for system, scripts in groupby(script_results(document, verdicts), key=lambda script: script.part.system):
         rows = ["<tr><th>Script or test</th><th>Last result</th><th>Promises, each as of its last run</th></tr>"]
         for script in scripts:
-            rows += map(_script_row, [script, *script.tests])
-        tables.append(f'<h2>{_text(system)}: test scripts</h2><table class="scripts">{"".join(rows)}</table>')
+            rows += map(_render_script_row, [script, *script.tests])
+        tables.append(f'<h2>{_escape(system)}: test scripts</h2><table class="scripts">{"".join(rows)}</table>')
     return tables
 
 
-def _script_row(result: ScriptResult) -> str:
+def _render_script_row(result: ScriptResult) -> str:
+    """Render the table row of a team's test script, or of one named test in it."""
     part = result.part
     links = []
     for promise, verdict in result.promise_verdicts.items():
-        links.append(f'<a href="#{_text(promise)}">{_text(promise)}</a> {verdict}')
+        links.append(f'<a href="#{_escape(promise)}">{_escape(promise)}</a> {verdict_label(verdict)}')
     details = result.tally if result.tests else ", ".join(links)
-    tag = f"<small>@{_text(part.tag)}</small>" if part.tag else ""
+    tag = f"<small>@{_escape(part.tag)}</small>" if part.tag else ""
+    row_class = "script" if part.tag else "test"
+    verdict_class = result.verdict.replace(" ", "-")
     return (
-        f'<tr class="{"script" if part.tag else "test"}"><td>{_text(part.name)}{tag}</td>'
-        f'<td class="{result.verdict.replace(" ", "-")}">{result.verdict}</td>'
-        f"<td>{details}{_untested(part.untested)}</td></tr>"
+        f'<tr class="{row_class}"><td>{_escape(part.name)}{tag}</td>'
+        f'<td class="{verdict_class}">{verdict_label(result.verdict)}</td>'
+        f"<td>{details}{_render_untested(part.untested)}</td></tr>"
     )
 
 
-def _untested(what: str) -> str:
-    return f"<div><b>Not tested:</b> {_text(what)}</div>" if what else ""
+def _render_untested(description: str) -> str:
+    """Render a "Not tested" note, or return "" if the description is empty."""
+    return f"<div><b>Not tested:</b> {_escape(description)}</div>" if description else ""
 
 
-def _row(entry: Entry, proofs: Mapping[str, Proof]) -> str:
-    about = "; ".join(filter(None, [f"limit: {entry.limit}" if entry.limit else "", f"source: {entry.source}"]))
-    scenarios = "".join(f"<li>{_text(name)}</li>" for name in dict.fromkeys(entry.scenarios))
-    promise = f"{_text(entry.title)}<small>{_text(about)}</small><ul>{scenarios}</ul>"
-    broken = "".join(_proof(one, proofs.get(one.id) or Proof(one.id)) for one in entry.breakages) or "no sabotage yet"
-    status = _word(entry) + _untested(entry.untested)
-    return f'<tr id="{entry.id}"><td>{entry.id}</td><td>{promise}</td><td>{status}</td><td>{broken}</td></tr>'
+def _render_promise_row(entry: Entry, proofs: Mapping[str, Proof]) -> str:
+    """Render a promise's table row: its id, title and scenarios, its last result, and its sabotages."""
+    details = f"source: {entry.source}"
+    if entry.limit:
+        details = f"limit: {entry.limit}; {details}"
+    scenarios = "".join(f"<li>{_escape(name)}</li>" for name in dict.fromkeys(entry.scenarios))
+    promise = f"{_escape(entry.title)}<small>{_escape(details)}</small><ul>{scenarios}</ul>"
+    sabotages = "" if entry.breakages else "no sabotage yet"
+    for sabotage in entry.breakages:
+        sabotages += _render_sabotage(sabotage, proofs.get(sabotage.id) or Proof(sabotage.id))
+    status = _render_last_result(entry) + _render_untested(entry.untested)
+    return f'<tr id="{entry.id}"><td>{entry.id}</td><td>{promise}</td><td>{status}</td><td>{sabotages}</td></tr>'
 
 
-def _asked(part: Part, known: Mapping[str, Entry]) -> str:
-    """A part of the document, and the last word on each promise that stands for it."""
-    asked = [known[one] for one in part.promises]
+def _render_requirement_row(part: Part, entries_by_id: Mapping[str, Entry]) -> str:
+    """Render one section of a requirements document, with the last result of each promise that covers it."""
+    entries = [entries_by_id[promise_id] for promise_id in part.promises]
     if part.untested:  # holdfast's own tests cover other aspects of the promise, not this one
-        asked = [entry for entry in asked if not entry.tests]
-    words = "".join(f'<div><a href="#{one.id}">{_text(one.title)}</a> {_word(one)}</div>' for one in asked)
-    details = f"{_untested(part.untested)}{words}<small>{_text(part.how)}</small>"
-    return f"<tr><td>{_text(part.name)}</td><td>{details}</td></tr>"
+        entries = [entry for entry in entries if not entry.tests]
+    results = ""
+    for entry in entries:
+        results += f'<div><a href="#{entry.id}">{_escape(entry.title)}</a> {_render_last_result(entry)}</div>'
+    details = f"{_render_untested(part.untested)}{results}<small>{_escape(part.how)}</small>"
+    return f"<tr><td>{_escape(part.name)}</td><td>{details}</td></tr>"
 
 
-def _word(entry: Entry) -> str:
+def _render_last_result(entry: Entry) -> str:
+    """Render a promise's latest verdict as HTML, with the reason and the date of the run."""
     if entry.tests:
-        return f"{own_tests_status(entry.untested)}<small>{_text(entry.tests)}</small>"
+        return f"{own_tests_status(entry.untested)}<small>{_escape(entry.tests)}</small>"
     if entry.judged is None or entry.judged.state == "not checked":
-        return f"not checked<small>{_text(entry.judged.why if entry.judged else 'no run yet')}</small>"
-    style = {"kept": "kept", "broken": "broken"}.get(entry.judged.state, "")
-    why, when = entry.judged.why[:_SHOWN], when_run(entry.run)
-    return f'<span class="{style}">{entry.judged.state}</span><small>{_text(why)}</small><small>{_text(when)}</small>'
+        reason = entry.judged.why if entry.judged else "no run yet"
+        return f"not checked<small>{_escape(reason)}</small>"
+    state = entry.judged.state
+    css_class = state if state in ("kept", "broken") else ""
+    reason = _escape(entry.judged.why[:_MAX_MESSAGE_CHARS])
+    date = _escape(when_run(entry.run))
+    return f'<span class="{css_class}">{verdict_label(state)}</span><small>{reason}</small><small>{date}</small>'
 
 
-def _proof(breakage: Breakage, proof: Proof) -> str:
-    style = "caught" if proof.caught else "missed" if proof.at else ""
-    words = f"<small>{_text(proof.words[0][:_SHOWN])}</small>" if proof.words else ""
-    what = f"{breakage.id}: {_text(breakage.change)}"
-    return f'<div>{what} <small><span class="{style}">{_text(str(proof))}</span></small>{words}</div>'
+def _render_sabotage(sabotage: Breakage, proof: Proof) -> str:
+    """Render a sabotage as HTML, and whether the scenarios caught it when it was last applied."""
+    css_class = ""
+    if proof.caught:
+        css_class = "caught"
+    elif proof.at:
+        css_class = "missed"
+    message = f"<small>{_escape(proof.words[0][:_MAX_MESSAGE_CHARS])}</small>" if proof.words else ""
+    title = f"{sabotage.id}: {_escape(sabotage.change)}"
+    return f'<div>{title} <small><span class="{css_class}">{_escape(str(proof))}</span></small>{message}</div>'
 
 
-def _text(words: str) -> str:
-    return html.escape(re.sub(r"\s+", " ", words).strip())
+def _escape(text: str) -> str:
+    """Collapse whitespace, and escape the text for HTML."""
+    return html.escape(re.sub(r"\s+", " ", text).strip())

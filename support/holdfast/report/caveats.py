@@ -1,4 +1,7 @@
-"""What a reader must know although a check is green; shown on the console, in the summary and on the first page."""
+"""Caveats: limitations that a reader must know even if a check passes.
+
+They appear on the console, in the summary and on the report's first page.
+"""
 
 from __future__ import annotations
 
@@ -8,17 +11,17 @@ from holdfast.report.attach import attach_json, read_attached
 from holdfast.report.left_records import read_left_notices
 from holdfast.report.verdict import last_told
 
-_NAME = "Caveat"
+_ATTACHMENT_NAME = "Caveat"
 
 
 def attach_caveat(sentence: str) -> None:
-    """Says in the report what this result does not show."""
-    attach_json(_NAME, sentence)
+    """Add a note to the report about a limitation of this result, such as something that was not tested."""
+    attach_json(_ATTACHMENT_NAME, sentence)
 
 
 def read_caveats(results: Path) -> list[str]:
-    """Return the caveats of a run, each once. The test data that it has left comes first."""
+    """Return the caveats of a run, without duplicates. Notices about leftover test data come first."""
     caveats = read_left_notices(results)
     for result in last_told(results):
-        caveats += read_attached(result, results, _NAME)
+        caveats += read_attached(result, results, _ATTACHMENT_NAME)
     return list(dict.fromkeys(caveats))

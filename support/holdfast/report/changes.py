@@ -1,12 +1,13 @@
-"""What has changed since each scenario was last run for the same subject, and the trend of each outage.
+"""Compares each scenario with its previous run against the same target, and tracks the trend of each outage.
 
-`latest/outcomes.json` has the last outcomes of each scenario, so that a smoke run does not hide the whole run before
-it, and a report that is built again compares with the same.
+`latest/outcomes.json` stores the latest outcomes per scenario rather than per run. A smoke run therefore does not hide
+the full run before it, and a report that is rebuilt uses the same baseline.
 """
 
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -20,12 +21,14 @@ from holdfast.report.outages import Failure, PublishedOutage, length_of, read_fa
 from holdfast.report.verdict import Result, read_results
 
 FILE = "outcomes.json"
-_FORMAT = 1  # earlier releases read it, too: keys are only ever added
-_KEPT, _TREND = 2, 12  # outcomes of a scenario, and of one with an outage
-_SCENARIOS = 5000  # that are remembered beside those of the run itself; the longest unseen go first
-# The bounds of two outages must lie so far apart: the same fault varies by less from run to run.
-_FACTOR, _SECONDS = 1.25, 0.5
-_WORDS = {"failed": "Newly broken", "broken": "No longer known", "passed": "Kept again"}
+_FORMAT = 1  # earlier releases read the file too, so keys may only be added
+_HISTORY_LENGTH = 2  # outcomes that are stored per scenario
+_TREND_LENGTH = 12  # outcomes that are stored for a scenario that measures an outage
+_MAX_SCENARIOS = 5000  # stored in addition to those of the current run; the least recently run are dropped first
+# Two outages differ only if their bounds are this far apart. The same fault varies by less from run to run.
+_MIN_RATIO = 1.25
+_MIN_DIFFERENCE_S = 0.5
+_STATUS_CHANGE_LABELS = {"failed": "Newly broken", "broken": "Newly inconclusive", "passed": "Kept again"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,177 +36,231 @@ class Outcome:
     """How one scenario ended in one run."""
 
     run: int  # when the run began, in milliseconds since 1970
-    promises: dict[str, str]  # id, or "" without any -> status
-    outage: PublishedOutage | None  # the one that a step has judged, else the longest; of the worst way in
-    ways: Mapping[str, PublishedOutage] = field(default_factory=dict)  # the same by way in, where there are several
-    outages: Mapping[str, PublishedOutage] | None = None  # all, with their limits, by `_keys`; None: an earlier release
+    promises: dict[str, str]  # Allure status by promise id; the id is "" for a scenario without promises
+    outage: PublishedOutage | None  # on the worst endpoint: the outage that a step has checked, or else the longest
+    ways: Mapping[str, PublishedOutage] = field(default_factory=dict)  # that outage by endpoint, if there are several
+    # Every outage with its limit, keyed by `_outage_keys`. None if an earlier release stored this outcome.
+    outages: Mapping[str, PublishedOutage] | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """One outage in one run."""
+    """A point of a trend: the outage that one run measured."""
 
     run: int
     outage: PublishedOutage
 
     @property
     def when(self) -> str:
+        """The start of the run, as a readable date and time."""
         return when(datetime.fromtimestamp(self.run / 1000, UTC))
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One difference to the last run of a scenario."""
+    """One difference between a scenario's result and its previous run."""
 
     words: str
     worse: bool
     result: Result
-    since: int  # the run that it is compared with, as `Outcome.run`
+    since: int  # when the previous run began, in milliseconds since 1970
 
     @property
     def when(self) -> str:
+        """The start of the previous run, as a readable date and time."""
         return when(datetime.fromtimestamp(self.since / 1000, UTC))
 
 
 @dataclass(frozen=True, slots=True)
 class Changes:
-    """Those of one run, the worse ones first."""
+    """The differences between a run and earlier runs, with regressions first."""
 
     found: Sequence[Change] = ()
-    compared: int = 0  # scenarios that had been run before
+    compared: int = 0  # the number of scenarios that had been run before
     trouble: str = ""  # why nothing could be compared
-    history: Mapping[str, Sequence[Outcome]] = field(default_factory=dict)  # by the uuid of a result, its own last
+    history: Mapping[str, Sequence[Outcome]] = field(default_factory=dict)  # by result uuid, ending with this run
 
     def trends(self, failures: Sequence[Failure]) -> list[list[Point]]:
-        """For each outage of one scenario the runs that have a valid figure of it, this one last."""
-        return [
-            [
-                Point(one.run, seen)
-                for one in self.history.get(failure.result.uuid, ())
-                if (seen := _earlier(one, failure, failures[0]) if one.outages is None else one.outages.get(key))
-            ]
-            for key, failure in zip(_keys(failures), failures, strict=True)
-        ]
+        """Return a trend for each outage of one scenario: its valid measurements over time, ending with this run."""
+        trends = []
+        for key, failure in zip(_outage_keys(failures), failures, strict=True):
+            points = []
+            for outcome in self.history.get(failure.result.uuid, ()):
+                if outcome.outages is None:
+                    outage = _find_legacy_outage(outcome, failure, failures[0])
+                else:
+                    outage = outcome.outages.get(key)
+                if outage:
+                    points.append(Point(outcome.run, outage))
+            trends.append(points)
+        return trends
 
     @property
     def otherwise(self) -> str:
-        """What there is to say when none was found."""
+        """The message to show if there are no changes to list."""
         if self.compared:
             return "Nothing: the same verdicts as last time, and outages of about the same length."
         return self.trouble or "There is nothing to compare with: these checks have not been run here before."
 
 
 def compare_and_keep(results: Path) -> Changes:
-    """The changes of the run with these results, whose outcomes are kept for the next one."""
+    """Return what has changed since each scenario's previous run, and store this run's outcomes for the next one."""
     file = reports_dir() / "latest" / FILE
     file.parent.mkdir(parents=True, exist_ok=True)
     with alone(file.with_name(f".{FILE}.lock")):
         try:
-            known = _read(file)
+            stored = _read_outcomes(file)
         except (OSError, ValueError, KeyError, TypeError, AttributeError):
-            return Changes(trouble=f"No comparison: this release cannot read {FILE}. Remove it to begin anew.")
-        found, compared, history = list[Change](), 0, dict[str, Sequence[Outcome]]()
-        for result, now, what in _outcomes(results):
+            return Changes(trouble=f"No comparison: this release cannot read {FILE}. Delete it to start a new history.")
+        changes: list[Change] = []
+        history: dict[str, Sequence[Outcome]] = {}
+        compared = 0
+        for result, current, fault in _outcomes_of_run(results):
             key = f"{result.subject} {result.history}"
-            others = [one for one in known.get(key, ()) if one.run != now.run]
-            if before := [one for one in others if one.run < now.run]:
+            other_runs = [outcome for outcome in stored.get(key, ()) if outcome.run != current.run]
+            earlier = [outcome for outcome in other_runs if outcome.run < current.run]
+            if earlier:
                 compared += 1
-                found += _differences(before[-1], now, result, what)
-            history[result.uuid] = [*before, now][-_TREND:]
-            kept = sorted([*others, now], key=lambda one: one.run)
-            known[key] = kept[-(_TREND if any(one.outage for one in kept) else _KEPT) :]
-        newest = sorted(known, key=lambda key: -max((one.run for one in known[key]), default=0))
-        _write(file, {key: known[key] for key in newest[: _SCENARIOS + len(history)]})
-    return Changes(sorted(found, key=lambda one: not one.worse), compared, history=history)
+                changes += _find_changes(earlier[-1], current, result, fault)
+            history[result.uuid] = [*earlier, current][-_TREND_LENGTH:]
+            outcomes = sorted([*other_runs, current], key=lambda outcome: outcome.run)
+            length = _TREND_LENGTH if any(outcome.outage for outcome in outcomes) else _HISTORY_LENGTH
+            stored[key] = outcomes[-length:]
+        newest_first = sorted(stored, key=lambda key: -max((outcome.run for outcome in stored[key]), default=0))
+        _write_outcomes(file, {key: stored[key] for key in newest_first[: _MAX_SCENARIOS + len(history)]})
+    return Changes(sorted(changes, key=lambda change: not change.worse), compared, history=history)
 
 
-def _keys(failures: Sequence[Failure]) -> list[str]:
-    """What finds each outage of a scenario again in another run."""
-    names = [f"{one.named}{'' if one.verdict else ' (no limit)'}" for one in failures]
-    return [f"{name} {names[:number].count(name) + 1}" for number, name in enumerate(names)]
+def _outage_keys(failures: Sequence[Failure]) -> list[str]:
+    """Return a key for each outage of a scenario that identifies the same outage in other runs."""
+    keys = []
+    occurrences: Counter[str] = Counter()
+    for failure in failures:
+        name = failure.named if failure.verdict else f"{failure.named} (no limit)"
+        occurrences[name] += 1
+        keys.append(f"{name} {occurrences[name]}")
+    return keys
 
 
-def _earlier(outcome: Outcome, failure: Failure, first: Failure) -> PublishedOutage | None:
-    """Earlier releases kept the first outage of each way in, without its limit."""
+def _find_legacy_outage(outcome: Outcome, failure: Failure, first: Failure) -> PublishedOutage | None:
+    """Return the outage that corresponds to `failure` in an outcome stored by an earlier release, or None.
+
+    Those releases stored only the scenario's `first` outage on each endpoint, without its limit.
+    """
     if failure.outage.one_of_several:
-        alike = (failure.what, failure.outage.promised) == (first.what, first.outage.promised)
-        return outcome.ways.get(failure.outage.who) if alike else None
+        matches_first = (failure.what, failure.outage.promised) == (first.what, first.outage.promised)
+        return outcome.ways.get(failure.outage.who) if matches_first else None
     return outcome.outage if failure is first and not outcome.ways else None
 
 
-def _outcomes(results: Path) -> Iterator[tuple[Result, Outcome, str]]:
-    """Each scenario that was run, with its outcome and the words for its fault."""
-    # Also of what `--failed` has run again since: it is the same run.
+def _outcomes_of_run(results: Path) -> Iterator[tuple[Result, Outcome, str]]:
+    """Yield the result, the outcome to store and the description of the fault for each scenario that was run."""
+    # Attempts that `--failed` has since repeated count too, because they belong to the same run.
     starts = (json.loads(file.read_text(encoding="utf-8")).get("start", 0) for file in results.glob("*-result.json"))
-    run, failures = min(starts, default=0), read_failures(results)
+    run_start = min(starts, default=0)
+    all_failures = read_failures(results)
     for result in read_results(results):
-        if result.status != "skipped" and result.history:
-            statuses = {promise: one.status for one in result.findings() for promise in one.promises or [""]}
-            own = [one for one in failures if one.result.uuid == result.uuid]
-            same = (one.outage for one in reversed(own) if one.what == own[0].what and one.outage.one_of_several)
-            every = {key: one.outage for key, one in zip(_keys(own), own, strict=True)}
-            outcome = Outcome(run, statuses, own[0].outage if own else None, {one.who: one for one in same}, every)
-            yield result, outcome, own[0].what if own else ""
+        if result.status == "skipped" or not result.history:
+            continue
+        statuses = {}
+        for part in result.findings():
+            for promise in part.promises or [""]:
+                statuses[promise] = part.status
+        failures = [failure for failure in all_failures if failure.result.uuid == result.uuid]
+        fault = failures[0].what if failures else ""
+        first_outage = failures[0].outage if failures else None
+        by_endpoint = {}
+        for failure in reversed(failures):  # so that the first outage on each endpoint wins
+            if failure.what == fault and failure.outage.one_of_several:
+                by_endpoint[failure.outage.who] = failure.outage
+        by_key = {key: failure.outage for key, failure in zip(_outage_keys(failures), failures, strict=True)}
+        yield result, Outcome(run_start, statuses, first_outage, by_endpoint, by_key), fault
 
 
-def _differences(before: Outcome, now: Outcome, result: Result, what: str) -> Iterator[Change]:
-    for finding in result.findings():
-        turned = [one for one in finding.promises or [""] if before.promises.get(one, finding.status) != finding.status]
-        if turned and finding.status in _WORDS:
-            ids = f" ({', '.join(turned)})" if any(turned) else ""
-            words = f"{_WORDS[finding.status]}{ids}: {finding.first_line or result.name}"
-            yield Change(words, finding.status != "passed", result, before.run)
-    for way, is_now, was in _comparable(before, now):
-        lengths = f"when {what}: {way}{length_of(is_now)}, last time {length_of(was)}"
-        if _is_longer(is_now, was):
-            yield Change(f"Longer outage {lengths}", True, result, before.run)
-        elif _is_longer(was, is_now):
-            yield Change(f"Shorter outage {lengths}", False, result, before.run)
+def _find_changes(previous: Outcome, current: Outcome, result: Result, fault: str) -> Iterator[Change]:
+    """Yield the verdicts that have changed between two runs of a scenario, and the outages that clearly differ."""
+    for part in result.findings():
+        promises = part.promises or [""]
+        changed = [promise for promise in promises if previous.promises.get(promise, part.status) != part.status]
+        if changed and part.status in _STATUS_CHANGE_LABELS:
+            ids = f" ({', '.join(changed)})" if any(changed) else ""
+            headline = part.first_line or result.name
+            message = f"{_STATUS_CHANGE_LABELS[part.status]}{ids}: {headline}"
+            yield Change(message, part.status != "passed", result, previous.run)
+    for prefix, outage, previous_outage in _pair_outages(previous, current):
+        lengths = f"when {fault}: {prefix}{length_of(outage)}, last time {length_of(previous_outage)}"
+        if _is_clearly_longer(outage, previous_outage):
+            yield Change(f"Longer outage {lengths}", True, result, previous.run)
+        elif _is_clearly_longer(previous_outage, outage):
+            yield Change(f"Shorter outage {lengths}", False, result, previous.run)
 
 
-def _comparable(before: Outcome, now: Outcome) -> list[tuple[str, PublishedOutage, PublishedOutage]]:
-    """Each way in with itself: a slow one that is measured for the first time has not become slower."""
-    if before.ways or now.ways:
-        return [(f"{way}: ", one, before.ways[way]) for way, one in now.ways.items() if way in before.ways]
-    return [("", now.outage, before.outage)] if before.outage and now.outage else []
+def _pair_outages(previous: Outcome, current: Outcome) -> list[tuple[str, PublishedOutage, PublishedOutage]]:
+    """Return (message prefix, current outage, previous outage) for each endpoint that both runs measured.
+
+    An endpoint is compared only with itself: a slow one that is measured for the first time is no regression.
+    """
+    pairs = []
+    if previous.ways or current.ways:
+        for endpoint, outage in current.ways.items():
+            if endpoint in previous.ways:
+                pairs.append((f"{endpoint}: ", outage, previous.ways[endpoint]))
+    elif previous.outage and current.outage:
+        pairs.append(("", current.outage, previous.outage))
+    return pairs
 
 
-def _is_longer(one: PublishedOutage, other: PublishedOutage) -> bool:
-    """Only where the bounds leave no doubt."""
-    return other.most is not None and one.least > max(_FACTOR * other.most, other.most + _SECONDS)
+def _is_clearly_longer(outage: PublishedOutage, other: PublishedOutage) -> bool:
+    """Return whether the outage's lower bound exceeds the other's upper bound by more than the usual variation."""
+    return other.most is not None and outage.least > max(_MIN_RATIO * other.most, other.most + _MIN_DIFFERENCE_S)
 
 
-def _read(file: Path) -> dict[str, list[Outcome]]:
+def _read_outcomes(file: Path) -> dict[str, list[Outcome]]:
+    """Return the stored outcomes of each scenario, oldest first. Raise ValueError if the format is unsupported."""
     if not file.exists():
         return {}
-    told = json.loads(file.read_text(encoding="utf-8"))
-    if told["format"] != _FORMAT:
-        raise ValueError(told["format"])
-    return {key: [_outcome(one) for one in outcomes] for key, outcomes in told["scenarios"].items()}
+    document = json.loads(file.read_text(encoding="utf-8"))
+    if document["format"] != _FORMAT:
+        raise ValueError(document["format"])
+    return {key: list(map(_outcome_from_json, entries)) for key, entries in document["scenarios"].items()}
 
 
-def _outcome(told: Mapping[str, Any]) -> Outcome:
-    promises, ways = dict(told["promises"]), {way: _outage(one) for way, one in told.get("ways", {}).items()}
-    # An entry without `ways` is of a release that also kept the figure of an invalid measurement.
-    valid = told["outage"] is not None and ("ways" in told or "broken" not in promises.values())
-    every = {key: _outage(one) for key, one in told["outages"].items()} if "outages" in told else None
-    return Outcome(int(told["run"]), promises, _outage(told["outage"]) if valid else None, ways, every)
+def _outcome_from_json(entry: Mapping[str, Any]) -> Outcome:
+    promises = dict(entry["promises"])
+    by_endpoint = {endpoint: _outage_from_json(bounds) for endpoint, bounds in entry.get("ways", {}).items()}
+    # An entry without `ways` comes from a release that also stored invalid measurements.
+    is_valid = entry["outage"] is not None and ("ways" in entry or "broken" not in promises.values())
+    outage = _outage_from_json(entry["outage"]) if is_valid else None
+    by_key = None
+    if "outages" in entry:
+        by_key = {key: _outage_from_json(bounds) for key, bounds in entry["outages"].items()}
+    return Outcome(int(entry["run"]), promises, outage, by_endpoint, by_key)
 
 
-def _outage(told: Mapping[str, float]) -> PublishedOutage:
-    most, limit = (None if one is None else float(one) for one in (told["most"], told.get("promised")))
-    return PublishedOutage("", float(told["least"]), most, limit, 0)
+def _outage_from_json(bounds: Mapping[str, Any]) -> PublishedOutage:
+    upper = None if bounds["most"] is None else float(bounds["most"])
+    limit = None if bounds.get("promised") is None else float(bounds["promised"])
+    return PublishedOutage("", float(bounds["least"]), upper, limit, 0)
 
 
-def _write(file: Path, known: dict[str, list[Outcome]]) -> None:
-    def bounds(seen: PublishedOutage) -> dict[str, float | None]:
-        return {"least": seen.least, "most": seen.most}
-
-    def plain(one: Outcome) -> dict[str, object]:
-        ways = {way: bounds(seen) for way, seen in one.ways.items()}
-        told = {"run": one.run, "promises": one.promises, "outage": one.outage and bounds(one.outage), "ways": ways}
-        every = {key: bounds(seen) | {"promised": seen.promised} for key, seen in (one.outages or {}).items()}
-        return told if one.outages is None else told | {"outages": every}
-
-    scenarios = {key: [plain(one) for one in outcomes] for key, outcomes in known.items()}
+def _write_outcomes(file: Path, by_scenario: dict[str, list[Outcome]]) -> None:
+    scenarios = {key: list(map(_outcome_to_json, outcomes)) for key, outcomes in by_scenario.items()}
     write_whole(file, json.dumps({"format": _FORMAT, "scenarios": scenarios}))
+
+
+def _outcome_to_json(outcome: Outcome) -> dict[str, object]:
+    entry: dict[str, object] = {
+        "run": outcome.run,
+        "promises": outcome.promises,
+        "outage": _bounds_to_json(outcome.outage) if outcome.outage else None,
+        "ways": {endpoint: _bounds_to_json(outage) for endpoint, outage in outcome.ways.items()},
+    }
+    if outcome.outages is not None:
+        entry["outages"] = {
+            key: _bounds_to_json(outage) | {"promised": outage.promised} for key, outage in outcome.outages.items()
+        }
+    return entry
+
+
+def _bounds_to_json(outage: PublishedOutage) -> dict[str, float | None]:
+    return {"least": outage.least, "most": outage.most}

@@ -12,7 +12,7 @@ from typing import Literal
 from holdfast.report.console import RedactingStream
 from holdfast.report.redaction import redact
 
-_DRAIN_S = 2.0  # a background process that a hook has left running keeps the pipe open for ever
+_DRAIN_TIMEOUT_S = 2.0  # a background process that a hook has left running keeps the pipe open for ever
 
 
 @contextmanager
@@ -25,13 +25,13 @@ def redacted_descriptor(name: Literal["stdout", "stderr"]) -> Iterator[None]:
     terminal = os.fdopen(os.dup(descriptor), "w", buffering=1, encoding=original.encoding, errors="backslashreplace")
     read_end, write_end = os.pipe()
 
-    def forward() -> None:
+    def forward_redacted_lines() -> None:
         with open(read_end, encoding=original.encoding, errors="replace") as pipe:
             for line in pipe:
                 with suppress(BrokenPipeError):  # keep reading, or the writers would block
                     terminal.write(redact(line))
 
-    forwarder = threading.Thread(target=forward, name=f"redacting {name}", daemon=True)
+    forwarder = threading.Thread(target=forward_redacted_lines, name=f"redacting {name}", daemon=True)
     forwarder.start()
     os.dup2(write_end, descriptor)
     os.close(write_end)
@@ -41,5 +41,5 @@ def redacted_descriptor(name: Literal["stdout", "stderr"]) -> Iterator[None]:
     finally:
         original.flush()
         os.dup2(terminal.fileno(), descriptor)
-        forwarder.join(_DRAIN_S)
+        forwarder.join(_DRAIN_TIMEOUT_S)
         setattr(sys, name, original)

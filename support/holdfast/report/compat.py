@@ -31,15 +31,15 @@ def advice_of(result: Mapping[str, Any]) -> Advice:
 
 
 def text_of(error: BaseException) -> str:
-    """Return `describe_error` as text."""
+    """Return an error's message as `describe_error` renders it, with secrets masked."""
     return str(describe_error(error))
 
 
 def message_of(error: BaseException) -> str:
-    """Return `explain_error` as text."""
+    """Return the message that the report shows for an error, as `explain_error` renders it."""
     return str(explain_error(error))
 
 
 def findings(causes: Iterable[str], meanwhile: Iterable[str]) -> list[str]:
-    """Return `diagnosis_entries` as lines."""
+    """Return the "Cause" and "Meanwhile" lines that are printed after a failure has been diagnosed."""
     return [str(entry) for entry in diagnosis_entries(causes, meanwhile)]

@@ -15,19 +15,19 @@ from holdfast.report.stored_explanation import redact_explanation
 
 
 def print_anything() -> None:
-    """Makes stdout escape characters that it cannot encode, as stderr does."""
+    """Make stdout escape characters that it cannot encode, as stderr does."""
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
 
 
 class RedactingStream:
-    """Stands in for sys.stdout or sys.stderr and redacts each text that is written to it."""
+    """A wrapper for sys.stdout or sys.stderr that masks secrets in everything written to it."""
 
     def __init__(self, stream: TextIO) -> None:
         self.stream = stream
 
     def write(self, text: str) -> int:
-        """Writes the text without secrets; returns the length of the text given, as its callers expect."""
+        """Write the text with secrets masked. Return the length of the original text, as callers expect."""
         self.stream.write(redact(text))
         return len(text)
 
@@ -36,12 +36,14 @@ class RedactingStream:
 
 
 class WithoutRunnerName:
-    """Stands in for sys.stdout between making a runner and running it, when behave prints the runner's class."""
+    """A wrapper for sys.stdout that drops the "USING RUNNER" line, which behave prints before it starts a runner."""
 
     def __init__(self, stream: TextIO) -> None:
-        self.stream, self._dropping = stream, False
+        self.stream = stream
+        self._dropping = False
 
     def write(self, text: str) -> int:
+        """Write the text, unless it is part of behave's "USING RUNNER" line."""
         dropped = self._dropping or text.startswith("USING RUNNER")
         self._dropping = dropped and not text.endswith("\n")
         return len(text) if dropped else self.stream.write(text)
@@ -51,7 +53,7 @@ class WithoutRunnerName:
 
 
 def redact_statement(statement: Any) -> None:
-    """Redacts what behave keeps of a step or scenario for its printers: message, error and captured output."""
+    """Mask secrets, in place, in the error message, exception and captured output of a behave step or scenario."""
     if statement.error_message:
         statement.error_message = readable(redact(statement.error_message))
     if statement.exception is not None:
@@ -60,21 +62,22 @@ def redact_statement(statement: Any) -> None:
         captured.stdout, captured.stderr, captured.log = map(redact, (captured.stdout, captured.stderr, captured.log))
     reset = getattr(statement.captured, "_reset_cached", None)
     if reset is not None:
-        reset()  # behave keeps the texts once it has joined them
+        reset()  # behave caches the joined output
 
 
 def redact_error(error: BaseException) -> None:
     """Redact an error's arguments and explanation in place. A message built from other attributes is not affected."""
     if isinstance(error, ExplainedError) and error.args == (str(error),):
-        error.set_explained_message(_printable(str(error)), _redacted_fields(error))
+        error.set_explained_message(_sanitise(str(error)), _redacted_explanation_of(error))
     else:
         error.args = tuple(_redact_argument(argument) for argument in error.args)
 
 
-def _redacted_fields(error: ExplainedError) -> Explanation:
-    explanation = redact_explanation(full_explanation_of(error), _printable)
+def _redacted_explanation_of(error: ExplainedError) -> Explanation:
+    """Return an error's full explanation with secrets masked, including secrets that span several lines."""
+    explanation = redact_explanation(full_explanation_of(error), _sanitise)
     message = error.whole if isinstance(error, Broken) and error.whole else str(error)
-    redacted_message = _printable(message)
+    redacted_message = _sanitise(message)
     if redacted_message in (message, str(explanation)):
         return explanation
     # Reading a plugin's text into fields can reorder its lines, after which a secret of several lines is not found.
@@ -82,10 +85,12 @@ def _redacted_fields(error: ExplainedError) -> Explanation:
 
 
 def _redact_argument(argument: object) -> object:
+    """Mask secrets in an exception's argument if it is a string or an `Explanation`."""
     if isinstance(argument, Explanation):
-        return redact_explanation(argument, _printable)
-    return _printable(argument) if isinstance(argument, str) else argument
+        return redact_explanation(argument, _sanitise)
+    return _sanitise(argument) if isinstance(argument, str) else argument
 
 
-def _printable(text: str) -> str:
+def _sanitise(text: str) -> str:
+    """Mask secrets and replace control characters."""
     return readable(redact(text))

@@ -15,22 +15,23 @@ from holdfast.report.listener import HoldfastListener, RedactingLogger
 from holdfast.report.outcome import BROKEN, Outcome
 
 
-def report_lost(config: Any, scenario: Any, words: str) -> None:
-    """Writes the result that the scenario's own process did not live to write."""
-    listener, logger = HoldfastListener(config), RedactingLogger(results_dir())
+def report_lost(config: Any, scenario: Any, message: str) -> None:
+    """Write an inconclusive result for a scenario whose process died before it could write one."""
+    listener = HoldfastListener(config)
+    logger = RedactingLogger(results_dir())
     allure_commons.plugin_manager.register(logger)
     try:
         listener.start_scenario(scenario)
-        listener.close_scenario(scenario, Outcome(BROKEN, words))
+        listener.close_scenario(scenario, Outcome(BROKEN, message))
     finally:
         allure_commons.plugin_manager.unregister(logger)
 
 
-def report_run(config: Any, results: Path, words: str) -> None:
-    """Writes a red result for the run as a whole."""
+def report_run(config: Any, results: Path, message: str) -> None:
+    """Write an Allure result for an error that affects the whole run rather than one scenario."""
     logger = RedactingLogger(results)
     allure_commons.plugin_manager.register(logger)
     try:
-        HoldfastListener(config).report_around(WHOLE, Outcome(BROKEN, words))
+        HoldfastListener(config).report_around(WHOLE, Outcome(BROKEN, message))
     finally:
         allure_commons.plugin_manager.unregister(logger)

@@ -15,10 +15,10 @@ from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.report.attach import Attachment, table
 from holdfast.report.redaction import redact
 
-_LINES = 300  # of each container, the newest: a failover of Patroni writes about 100
-_CONTAINER_BYTES = 40_000  # of each container: one that writes long lines
-_ALL_BYTES = 600_000  # of all logs together: the report stays one file that opens quickly
-_EVENTS = 200  # the newest: what is older does not explain this failure
+_MAX_LOG_LINES = 300  # per container; a Patroni failover writes about 100
+_MAX_LOG_BYTES = 40_000  # for containers that write long lines
+_MAX_TOTAL_LOG_BYTES = 600_000  # the report is a single file, and must open quickly
+_MAX_EVENTS = 200  # older events do not explain this failure
 
 
 @dataclass(frozen=True)
@@ -29,6 +29,7 @@ class _Container:
 
     @property
     def label(self) -> str:
+        """The pod's and the container's name, for display."""
         return f"{self.pod} / {self.name}"
 
 
@@ -41,72 +42,76 @@ def collect(
     within: float = 20.0,
     clock: Callable[[], float] = time.monotonic,
 ) -> list[Attachment]:
-    """Events and pods of the namespace, and the logs of the pods that the label selectors name, newest lines last.
+    """Return attachments with the namespace's events, the nodes, and the state and logs of the selected pods.
 
-    Looks back `since_s` seconds. Starts nothing new after `within` seconds; one call that is under way may take its own
-    time-out longer. Logs of pods in trouble come first, so that a bound leaves out the others.
+    Events and logs cover the last `since_s` seconds. No further log is requested after `within` seconds, but a request
+    in progress may run until its own timeout. Unhealthy containers come first, so that the limits cut off the others.
     """
-    end = clock() + within
-    found = [_events(cluster, namespace, since_s), _nodes(cluster)]
-    pods, complaint = _pods(cluster, namespace, selectors)
-    found.append(complaint or _pod_table(pods))
+    deadline = clock() + within
+    attachments = [_collect_events(cluster, namespace, since_s), _collect_nodes(cluster)]
+    pods, error_attachment = _list_pods(cluster, namespace, selectors)
+    attachments.append(error_attachment or _pod_table(pods))
     left_out: list[str] = []
     size = 0
-    for container in _containers(pods):
-        for previous in (False, True) if container.restarts else (False,):
-            if clock() >= end or size >= _ALL_BYTES:
+    for container in _containers_unhealthy_first(pods):
+        previous_flags = (False, True) if container.restarts else (False,)
+        for previous in previous_flags:
+            if clock() >= deadline or size >= _MAX_TOTAL_LOG_BYTES:
                 left_out.append(container.label)
                 continue
-            log = _log(cluster, namespace, container, previous, since_s)
+            log = _collect_log(cluster, namespace, container, previous, since_s)
             if log is not None:
-                found.append(log)
+                attachments.append(log)
                 size += len(log.body)
     if left_out:
-        lines = [f"Left out after {within:g} s or {_ALL_BYTES // 1000} kB:", *dict.fromkeys(left_out)]
-        found.append(Attachment("logs left out", "\n".join(lines)))
-    return [Attachment(each.name, redact(each.body), each.kind) for each in found]
+        heading = f"Logs left out, because collection stops after {within:g} s or {_MAX_TOTAL_LOG_BYTES // 1000} kB:"
+        lines = [heading, *dict.fromkeys(left_out)]
+        attachments.append(Attachment("logs left out", "\n".join(lines)))
+    return [Attachment(attachment.name, redact(attachment.body), attachment.kind) for attachment in attachments]
 
 
-def _events(cluster: Cluster, namespace: str, since_s: int) -> Attachment:
+def _collect_events(cluster: Cluster, namespace: str, since_s: int) -> Attachment:
+    """Return an attachment with the namespace's recent events, oldest first, or with the API error."""
     try:
         events = cluster.list("events", namespace)
     except ApiError as error:
         return Attachment("events", f"could not be read: {error}")
-    timed = sorted((_time_of(event), _event_line(event)) for event in events)
+    timed = sorted((_event_timestamp(event), _format_event(event)) for event in events)
     oldest = cluster.now().timestamp() - since_s
-    lines = [f"{_clock_time(at)}  {line}" for at, line in timed if at >= oldest][-_EVENTS:]
+    lines = [f"{_format_utc_time(at)}  {line}" for at, line in timed if at >= oldest][-_MAX_EVENTS:]
     return Attachment("events, in order", "\n".join(lines) or f"none in the last {since_s} s")
 
 
-def _event_line(event: Json) -> str:
-    about = event.get("involvedObject") or event.get("regarding") or {}
+def _format_event(event: Json) -> str:
+    involved_object = event.get("involvedObject") or event.get("regarding") or {}
     count = event.get("count") or (event.get("series") or {}).get("count") or 1
     times = f" ({count} times)" if count > 1 else ""
     text = event.get("message") or event.get("note") or ""
-    name = f"{str(about.get('kind', '')).lower()}/{about.get('name', '')}"
+    name = f"{str(involved_object.get('kind', '')).lower()}/{involved_object.get('name', '')}"
     return f"{event.get('type', ''):<8} {name:<44} {event.get('reason', '')}: {' '.join(str(text).split())}{times}"
 
 
-def _time_of(event: Json) -> float:
-    """Seconds since 1970 of the event's last occurrence; writers of events fill different fields."""
+def _event_timestamp(event: Json) -> float:
+    """Return the Unix time of an event's last occurrence. Different components fill different timestamp fields."""
     series = event.get("series") or {}
     metadata = event.get("metadata") or {}
-    texts = (
+    candidates = (
         series.get("lastObservedTime"),
         event.get("lastTimestamp"),
         event.get("eventTime"),
         event.get("firstTimestamp"),
         metadata.get("creationTimestamp"),
     )
-    given = next((str(text) for text in texts if text), "1970-01-01T00:00:00Z")
-    return datetime.fromisoformat(given).timestamp()
+    timestamp = next((str(text) for text in candidates if text), "1970-01-01T00:00:00Z")
+    return datetime.fromisoformat(timestamp).timestamp()
 
 
-def _clock_time(at: float) -> str:
-    return f"{datetime.fromtimestamp(at, UTC):%H:%M:%S}"
+def _format_utc_time(timestamp: float) -> str:
+    return f"{datetime.fromtimestamp(timestamp, UTC):%H:%M:%S}"
 
 
-def _nodes(cluster: Cluster) -> Attachment:
+def _collect_nodes(cluster: Cluster) -> Attachment:
+    """Return an attachment that lists each node's unhealthy conditions and taints, or the API error."""
     try:
         nodes = cluster.list("nodes")
     except ApiError as error:
@@ -114,17 +119,18 @@ def _nodes(cluster: Cluster) -> Attachment:
     rows = []
     for node in nodes:
         status = node.get("status", {})
-        bad = [
+        unhealthy_conditions = [
             f"{condition['type']} is {condition['status']}: {condition.get('reason', '')}"
             for condition in status.get("conditions", [])
             if (condition["type"] == "Ready") != (condition["status"] == "True")
         ]
         taints = [taint["key"] for taint in node.get("spec", {}).get("taints", [])]
-        rows.append((node["metadata"]["name"], "; ".join(bad) or "ready", ", ".join(taints)))
+        rows.append((node["metadata"]["name"], "; ".join(unhealthy_conditions) or "ready", ", ".join(taints)))
     return table("nodes", ("Node", "State", "Taints"), rows)
 
 
-def _pods(cluster: Cluster, namespace: str, selectors: Sequence[str]) -> tuple[list[Json], Attachment | None]:
+def _list_pods(cluster: Cluster, namespace: str, selectors: Sequence[str]) -> tuple[list[Json], Attachment | None]:
+    """Return the pods that match any of the label selectors, and an attachment with the API error if there was one."""
     pods: dict[str, Json] = {}
     try:
         for selector in selectors:
@@ -136,71 +142,79 @@ def _pods(cluster: Cluster, namespace: str, selectors: Sequence[str]) -> tuple[l
 
 
 def _pod_table(pods: Iterable[Json]) -> Attachment:
+    """Return an attachment that lists each pod's node, readiness, restarts and state."""
     rows = []
     for pod in pods:
-        statuses = _statuses(pod)
+        statuses = _container_statuses(pod)
         restarts = sum(int(status.get("restartCount", 0)) for status in statuses)
         ready = sum(bool(status.get("ready")) for status in statuses)
         node = pod.get("spec", {}).get("nodeName", "none")
-        rows.append((pod["metadata"]["name"], node, f"{ready} of {len(statuses)}", restarts, _reason(pod)))
+        rows.append((pod["metadata"]["name"], node, f"{ready} of {len(statuses)}", restarts, _describe_pod_state(pod)))
     return table("pods", ("Pod", "Node", "Ready", "Restarts", "State"), rows)
 
 
-def _statuses(pod: Json) -> list[Json]:
-    found: list[Json] = pod.get("status", {}).get("containerStatuses") or []
-    return found
+def _container_statuses(pod: Json) -> list[Json]:
+    statuses: list[Json] = pod.get("status", {}).get("containerStatuses") or []
+    return statuses
 
 
-def _reason(pod: Json) -> str:
-    """The phase, and for each container that waits or has ended before: why."""
+def _describe_pod_state(pod: Json) -> str:
+    """Return a pod's phase, and the reason for each container that is waiting or has terminated abnormally."""
     status = pod.get("status", {})
     parts = [str(status.get("phase", "unknown"))]
     if "deletionTimestamp" in pod["metadata"]:
         parts.append("being deleted")
     parts += [str(status[key]) for key in ("reason", "message") if status.get(key)]
-    for container in [*(status.get("initContainerStatuses") or []), *_statuses(pod)]:
+    for container in [*(status.get("initContainerStatuses") or []), *_container_statuses(pod)]:
         for state in (container.get("state") or {}, container.get("lastState") or {}):
             for kind in ("waiting", "terminated"):
                 if kind in state and state[kind].get("reason") != "Completed":
-                    parts.append(
-                        _state(container["name"], state[kind], "was " if state is not container.get("state") else "")
-                    )
+                    tense = "" if state is container.get("state") else "was "
+                    parts.append(_describe_container_state(container["name"], state[kind], tense))
     return "; ".join(parts)
 
 
-def _state(container: str, state: Json, tense: str) -> str:
+def _describe_container_state(container: str, state: Json, tense: str) -> str:
+    """Describe a waiting or terminated container. `tense` is "was " for its previous state, and otherwise empty."""
     code = f", exit code {state['exitCode']}" if "exitCode" in state else ""
     at = f" at {state['finishedAt']}" if state.get("finishedAt") else ""
     return f"{container} {tense}{state.get('reason', 'ended')}{code}{at} {state.get('message', '')}".strip()
 
 
-def _containers(pods: Iterable[Json]) -> Iterator[_Container]:
-    """The containers of these pods, those in trouble first."""
-    found = []
+def _containers_unhealthy_first(pods: Iterable[Json]) -> Iterator[_Container]:
+    """Return the containers of these pods, starting with those that are not ready or have restarted."""
+    containers = []
     for pod in pods:
-        statuses = {status["name"]: status for status in _statuses(pod)}
+        statuses = {status["name"]: status for status in _container_statuses(pod)}
         for container in pod.get("spec", {}).get("containers", []):
             status = statuses.get(container["name"], {})
             restarts = int(status.get("restartCount", 0))
-            well = bool(status.get("ready")) and not restarts
-            found.append((well, _Container(pod["metadata"]["name"], container["name"], restarts)))
-    return (container for _, container in sorted(found, key=lambda entry: entry[0]))
+            is_healthy = bool(status.get("ready")) and not restarts
+            containers.append((is_healthy, _Container(pod["metadata"]["name"], container["name"], restarts)))
+    return (container for _, container in sorted(containers, key=lambda entry: entry[0]))
 
 
-def _log(cluster: Cluster, namespace: str, container: _Container, previous: bool, since_s: int) -> Attachment | None:
-    """The end of a log; None when there was none: a run before the present one may have been cleared away."""
-    name = f"log of {container.label}{' before its restart' if previous else ''}"
+def _collect_log(
+    cluster: Cluster, namespace: str, container: _Container, previous: bool, since_s: int
+) -> Attachment | None:
+    """Return the tail of a container's log as an attachment, or None if the log no longer exists."""
+    name = f"log of {container.label}"
+    if previous:
+        name += " before its restart"
     try:
-        # What a container wrote before its restart may be older than the fault, and is wanted all the same.
+        # The log from before a restart is useful even if it is older than the fault.
         since = None if previous else since_s
-        text = cluster.logs(namespace, container.pod, container.name, previous=previous, since_s=since, tail=_LINES)
+        text = cluster.logs(
+            namespace, container.pod, container.name, previous=previous, since_s=since, tail=_MAX_LOG_LINES
+        )
     except NotFound:
         return None
     except ApiError as error:
         if previous and error.status == 400:  # "previous terminated container not found"
             return None
         return Attachment(name, f"could not be read: {error}")
-    kept = text[-_CONTAINER_BYTES:]
-    if len(kept) < len(text):
-        kept = f"(the beginning is left out)\n{kept.split(chr(10), 1)[-1]}"
-    return Attachment(name, kept or "(nothing written in this time)")
+    tail = text[-_MAX_LOG_BYTES:]
+    if len(tail) < len(text):
+        complete_lines = tail.split("\n", 1)[-1]
+        tail = f"(the beginning is left out)\n{complete_lines}"
+    return Attachment(name, tail or "(no log output in this period)")

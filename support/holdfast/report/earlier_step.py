@@ -1,4 +1,4 @@
-"""A step's result, completed at the end of its scenario: only then is it known which of its successes were lost."""
+"""Corrects a step's result at the end of its scenario, when it is known which confirmed writes were lost."""
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
 
@@ -18,62 +18,70 @@ from holdfast.report.stored_explanation import explanation_in_details, map_texts
 
 
 class EarlierStep:
-    """The step that runs when this is made. Without the report's formatter it does nothing."""
+    """A handle to the currently running step, with which its result in the report can be corrected later.
+
+    It does nothing if the report's formatter is not active.
+    """
 
     def __init__(self) -> None:
         plugins = allure_commons.plugin_manager.get_plugins()
-        listener = next((one for one in plugins if hasattr(one, "corrections")), None)
+        listener = next((plugin for plugin in plugins if hasattr(plugin, "corrections")), None)
         self._listener = cast(Any, listener)
-        running = self._listener and self._listener.current_step_uuid
-        self._step: Any = self._listener.logger.get_item(running) if running else None
+        step_uuid = self._listener and self._listener.current_step_uuid
+        self._step: Any = self._listener.logger.get_item(step_uuid) if step_uuid else None
 
     @contextmanager
     def attaching(self) -> Iterator[None]:
-        """What is attached to the scenario meanwhile goes to this step."""
+        """Move the attachments that the scenario receives inside the block to this step."""
         if self._step is None:
             yield
             return
         attached = self._listener.logger.get_test(self._listener.current_scenario_uuid).attachments
-        before = len(attached)
+        count_before = len(attached)
         yield
-        self._step.attachments += attached[before:]
-        del attached[before:]
+        self._step.attachments += attached[count_before:]
+        del attached[count_before:]
 
     def reword(self, old: str, new: str) -> None:
-        """Replace words in the step's explanation, and where the scenario's explanation repeats them."""
+        """Replace a phrase in the step's failure message, and in the scenario's message where that repeats it."""
 
-        def correct(result: Any) -> None:
+        def replace_phrase(result: Any) -> None:
             for part in (self._step, result):
                 if part.statusDetails and old in (part.statusDetails.message or ""):
-                    explanation = _reworded(explanation_in_details(part.statusDetails), old, new)
+                    explanation = _replace_text(explanation_in_details(part.statusDetails), old, new)
                     part.statusDetails = status_details(explanation, part.statusDetails.trace)
 
         if self._step is not None and old and old != new:
-            self._listener.corrections.append(correct)
+            self._listener.corrections.append(replace_phrase)
 
     def replace_explanation(self, old: Explanation, new: Explanation) -> None:
-        """Replace what a broken promise has said. What the diagnosis and the advice have added stays."""
+        """Replace the step's failure message, but keep the causes and the advice that were added to it afterwards."""
         self.reword(old.headline, new.headline)
         for old_entry, new_entry in zip(shorten(old).entries(), shorten(new).entries(), strict=False):
             if old_entry.label == new_entry.label:
                 self.reword(old_entry.text, new_entry.text)
 
     def take_back(self, message: Explanation | str, *, broken: bool) -> None:
-        """Turn a passed step red, as a broken promise or else as inconclusive, if its scenario has failed."""
+        """Change a passed step to a broken promise (if `broken`) or to inconclusive, provided that its scenario has
+        failed.
+        """
         explanation = as_explanation(message)
 
-        def correct(result: Any) -> None:
+        def revoke_pass(result: Any) -> None:
             if self._step.status == "passed" and result.status == "failed":
                 self._step.status = "failed" if broken else "broken"
                 self._step.statusDetails = status_details(explanation)
-                of_scenario = explanation_in_details(result.statusDetails).with_note(ALSO, explanation.headline)
-                result.statusDetails = status_details(of_scenario, result.statusDetails.trace)
+                scenario_explanation = explanation_in_details(result.statusDetails).with_note(
+                    ALSO, explanation.headline
+                )
+                result.statusDetails = status_details(scenario_explanation, result.statusDetails.trace)
 
         if self._step is not None:
-            self._listener.corrections.append(correct)
+            self._listener.corrections.append(revoke_pass)
 
 
-def _reworded(explanation: Explanation, old: str, new: str) -> Explanation:
+def _replace_text(explanation: Explanation, old: str, new: str) -> Explanation:
+    """Return a copy of the explanation with `old` replaced by `new` in all its texts."""
     reworded = map_texts(explanation, lambda text: text.replace(old, new))
     observed = "; ".join(explanation.observations)  # shortening may have split the old words into several clauses
     if old in observed:

@@ -1,4 +1,4 @@
-"""What a run depended on, in the file beside its results that the renderer shows as its page "environment"."""
+"""Reads and writes `environment.properties`: the versions and settings that Allure shows as a run's environment."""
 
 from __future__ import annotations
 
@@ -11,36 +11,45 @@ from pathlib import Path
 from holdfast.base.files import write_whole
 from holdfast.report.redaction import redact_tree
 
-IMAGES = "Images of "  # before the id of a subject
-COMMAND = "Command of a whole run"  # with the cluster and the profiles of this one
-LEFT = "Test data of earlier runs"  # as the console has said it at the beginning
+# Property names. Stored results are read by them.
+IMAGES = "Images of "  # followed by the id of a target
+COMMAND = "Command of a whole run"  # runs all scenarios with this run's cluster and profiles
+LEFT = "Test data of earlier runs"  # the notice that the console printed at the start
 _FILE = "environment.properties"
 _PACKAGES = ("behave", "allure-behave", "kubernetes", "httpx", "psycopg")  # what every run depends on
 
 
 def read_environment(results_dir: Path) -> dict[str, str]:
-    """By name; empty without the file."""
-    pairs = (line.partition(" = ") for line in _lines(results_dir))
-    return {_unescaped(name): _unescaped(value) for name, sign, value in pairs if sign}
+    """Return the properties in a run's `environment.properties`, or an empty dict if there is no such file."""
+    pairs = (line.partition(" = ") for line in _read_lines(results_dir))
+    return {
+        _remove_backslash_escapes(name): _remove_backslash_escapes(value)
+        for name, separator, value in pairs
+        if separator
+    }
 
 
 def write_environment(results_dir: Path, values: Mapping[str, object]) -> None:
-    """Adds these values, redacted, beside the versions of the suite.
+    """Add these values to a run's `environment.properties`, with the versions of Python and the main dependencies.
 
-    May be called several times in a run; a later value of the same name wins.
+    Secrets are masked. This may be called several times in a run: a later value replaces an earlier one of the same
+    name.
     """
-    known = {_one_line(name): _one_line(value) for name, value in redact_tree(dict(values)).items()}
-    suite = {"Python": sys.version.split()[0], **{package: version(package) for package in _PACKAGES}}
-    known["Suite"] = ", ".join(f"{name} {number}" for name, number in suite.items())
+    pending = {
+        _collapse_whitespace(name): _collapse_whitespace(value) for name, value in redact_tree(dict(values)).items()
+    }
+    versions = {"Python": sys.version.split()[0], **{package: version(package) for package in _PACKAGES}}
+    pending["Suite"] = ", ".join(f"{name} {number}" for name, number in versions.items())
     lines = []
-    for line in _lines(results_dir):  # a team's own lines stay exactly as they are
-        name = _unescaped(line.partition(" = ")[0])
-        lines.append(_line(name, known.pop(name)) if name in known else f"{line}\n")
-    lines += [_line(name, value) for name, value in known.items()]
+    for line in _read_lines(results_dir):  # a team's own lines stay exactly as they are
+        name = _remove_backslash_escapes(line.partition(" = ")[0])
+        lines.append(_format_property(name, pending.pop(name)) if name in pending else f"{line}\n")
+    lines += [_format_property(name, value) for name, value in pending.items()]
     write_whole(results_dir / _FILE, "".join(lines))
 
 
-def _lines(results_dir: Path) -> list[str]:
+def _read_lines(results_dir: Path) -> list[str]:
+    """Return the lines of `environment.properties`, or an empty list if there is no such file."""
     file = results_dir / _FILE
     content = file.read_bytes() if file.exists() else b""
     try:
@@ -49,14 +58,15 @@ def _lines(results_dir: Path) -> list[str]:
         return content.decode("latin-1").splitlines()
 
 
-def _line(name: str, value: str) -> str:
+def _format_property(name: str, value: str) -> str:
+    """Return an escaped `name = value` line for a .properties file."""
     # In this format a space, a colon and an equals sign end a name, unless they are escaped.
     return " = ".join([re.sub(r"([\\ :=#!])", r"\\\1", name), value.replace("\\", "\\\\")]) + "\n"
 
 
-def _unescaped(text: str) -> str:
+def _remove_backslash_escapes(text: str) -> str:
     return re.sub(r"\\(.)", r"\1", text)
 
 
-def _one_line(value: object) -> str:
+def _collapse_whitespace(value: object) -> str:
     return " ".join(str(value).split())

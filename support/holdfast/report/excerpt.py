@@ -11,56 +11,68 @@ from typing import Any
 
 from holdfast.report.verdict import RED
 
-EVIDENCE = 50 * 2**20  # bytes in one page; it grows by half of that again, and Node ends at 512 MiB
-_KEPT = 1000  # characters of a text of a result whose evidence is left out
+EVIDENCE = 50 * 2**20  # bytes per report; rendering adds half as much again, and Node's limit is 512 MiB
+_MAX_TEXT_CHARS = 1000  # for the texts of a result whose attachments are left out
 
 
 def copy(results: Path, into: Path, room: int = EVIDENCE) -> int:
-    """Copies results, attachments of red ones first; returns how many lost theirs for lack of room."""
+    """Copy all results to a new folder, with as many attachments as fit into `room` bytes.
+
+    Failed and inconclusive results have priority. Return the number of results whose attachments were left out.
+    """
     into.mkdir(parents=True)
-    files, own, without = list(results.glob("*-result.json")), set(), 0
-    for file in sorted(files, key=_rank):
-        told = _read(file)
-        attached = [one for one in (results / name for name in _sources(told)) if one.is_file()]
-        own |= {file, *attached}
-        size = sum(one.stat().st_size for one in (file, *attached))
+    handled: set[Path] = set()
+    stripped_count = 0
+    for file in sorted(results.glob("*-result.json"), key=_failures_first):
+        result = _read_result(file)
+        attached = [results / name for name in _attachment_files(result) if (results / name).is_file()]
+        handled |= {file, *attached}
+        size = sum(path.stat().st_size for path in (file, *attached))
         if size > room:
-            told, attached, size = _without_evidence(told, file), [], 0
-            without += 1
+            result = _replace_attachments_with_note(result, file)
+            attached = []
+            size = 0
+            stripped_count += 1
         room -= size
         # The renderer reads a description as Markdown, where an image would be fetched from its address.
-        told["description"] = re.sub(r"!(?=\[)", "!\u200b", told.get("description", ""))
-        (into / file.name).write_text(json.dumps(told), encoding="utf-8")
-        for one in attached:
-            shutil.copyfile(one, into / one.name)
-    for other in set(results.iterdir()) - own:
+        result["description"] = re.sub(r"!(?=\[)", "!\u200b", result.get("description", ""))
+        (into / file.name).write_text(json.dumps(result), encoding="utf-8")
+        for attachment in attached:
+            shutil.copyfile(attachment, into / attachment.name)
+    for other in set(results.iterdir()) - handled:
         if other.is_file():
             shutil.copyfile(other, into / other.name)
-    return without
+    return stripped_count
 
 
-def _read(file: Path) -> dict[str, Any]:
+def _read_result(file: Path) -> dict[str, Any]:
     return dict(json.loads(file.read_text(encoding="utf-8")))
 
 
-def _rank(file: Path) -> tuple[bool, int]:
-    told = _read(file)
-    return told.get("status") not in RED, told.get("stop", 0)
+def _failures_first(file: Path) -> tuple[bool, int]:
+    """Return a sort key for result files: failed and inconclusive ones first, then by end time."""
+    result = _read_result(file)
+    return result.get("status") not in RED, result.get("stop", 0)
 
 
-def _sources(told: dict[str, Any]) -> Iterator[str]:
-    yield from (one["source"] for one in told.get("attachments", ()))
-    for step in told.get("steps", ()):
-        yield from _sources(step)
+def _attachment_files(result: dict[str, Any]) -> Iterator[str]:
+    """Yield the file names of the attachments of a result and its steps."""
+    yield from (attachment["source"] for attachment in result.get("attachments", ()))
+    for step in result.get("steps", ()):
+        yield from _attachment_files(step)
 
 
-def _without_evidence(told: dict[str, Any], file: Path) -> dict[str, Any]:
+def _replace_attachments_with_note(result: dict[str, Any], file: Path) -> dict[str, Any]:
+    """Return a result without its attachments, and with a note that says where to find them."""
     note = f"**The evidence is left out of this large report.** `{file.parent.name}/{file.name}` names its files."
-    return _bare(told) | {"description": f"{note}\n\n{told.get('description', '')[:_KEPT]}"}
+    return _strip_result(result) | {"description": f"{note}\n\n{result.get('description', '')[:_MAX_TEXT_CHARS]}"}
 
 
-def _bare(told: dict[str, Any]) -> dict[str, Any]:
-    bare = {key: value for key, value in told.items() if key not in ("attachments", "descriptionHtml", "statusDetails")}
-    if message := told.get("statusDetails", {}).get("message"):
-        bare["statusDetails"] = {"message": message[:_KEPT]}
-    return bare | {"steps": [_bare(step) for step in told.get("steps", ())]}
+def _strip_result(result: dict[str, Any]) -> dict[str, Any]:
+    """Return a copy of a result or step without attachments, inline HTML or stack trace, and with a short message."""
+    stripped = {
+        key: value for key, value in result.items() if key not in ("attachments", "descriptionHtml", "statusDetails")
+    }
+    if message := result.get("statusDetails", {}).get("message"):
+        stripped["statusDetails"] = {"message": message[:_MAX_TEXT_CHARS]}
+    return stripped | {"steps": [_strip_result(step) for step in result.get("steps", ())]}

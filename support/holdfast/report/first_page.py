@@ -1,12 +1,12 @@
-"""The report's first page, for the owner and, on paper, for an auditor: what is kept, what is not, and what to do.
+"""Renders the report's first page, for product owners and auditors: which promises are kept, and what to fix.
 
-It lies over the renderer's own pages and leads to them; both are one file. Everything on it comes from the results.
+The page overlays Allure's own pages in the same HTML file, and links to them. All its content comes from the results.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 
 from holdfast.report.changes import Changes
@@ -34,7 +34,7 @@ from holdfast.report.page.reds import cards
 from holdfast.report.page.scripts import scripts
 from holdfast.report.page.style import STYLE
 
-# The renderer changes the address without this event: only links of this page and the way back show or hide it.
+# Allure changes the URL without a `hashchange` event, so only this page's links and going back show or hide the page.
 _SCRIPT = """
 const first=()=>document.documentElement.classList.toggle('first',!location.hash);addEventListener('hashchange',first);
 first()
@@ -44,161 +44,204 @@ _LINKS = (
     '<a href="#/charts">Earlier runs</a>',
     '<a href="catalogue.html">Every promise, and how it is checked</a>',
 )
-_CLOSE = 0.8  # share of the promised time above which an outage is close to the limit
-_FORMULA = re.compile(r" \([^()]* \+ [^()]*\)$")  # of a recovery budget; the evidence has it
+_NEAR_LIMIT_RATIO = 0.8  # an outage that exceeds this fraction of its limit gets a recommendation
+_FORMULA = re.compile(r" \([^()]* \+ [^()]*\)$")  # how a recovery time adds up; the attachments show it
 _NOT_RECORDED = "not recorded"
-_UNSELECTED = """Not every check was selected. A whole run adds those that fit this platform, skips the others, and
-breaks things on purpose."""
-_WORDS = """<b>Kept</b>: every check of the promise passed. <b>Kept in part</b>: those that ran passed, and others did
-not run. <b>Broken</b>: a check showed that it does not hold. <b>Not known</b>: a check could not tell.
+_PARTIAL_RUN_NOTE = """Not every check was selected. A whole run adds those that fit this platform, skips the others,
+and breaks things on purpose."""
+_VERDICT_LEGEND = """<b>Kept</b>: every check of the promise passed. <b>Kept in part</b>: those that ran passed, and
+others did not run. <b>Broken</b>: a check showed that it does not hold. <b>Inconclusive</b>: a check could not tell.
 <b>Skipped</b> and <b>not run</b>: nothing was checked."""
-_SCOPE = """This report records what was observed in one run, in this cluster, under these failures. It is no
+_DISCLAIMER = """This report records what was observed in one run, in this cluster, under these failures. It is no
 certificate, and it does not state that any law, standard or contract is complied with."""
 
 
 def render(run: Run, changes: Changes | None = None, answers: Sequence[Answers] = (), used: Used | None = None) -> str:
-    """What is added to the body of the report."""
-    changes, red = changes or Changes(), shown_issues(run.verdict)
+    """Return the first page as an HTML fragment to insert into the body of the Allure report."""
+    changes = changes or Changes()
+    issues = shown_issues(run.verdict)
     parts = [
-        _head(run),
-        section("What is broken, and what to change", cards(run, red, "failed")),
-        section("What could not be judged, and why", cards(run, red, "broken")),
+        _render_header(run),
+        section("What is broken, and what to change", cards(run, issues, "failed")),
+        section("What is inconclusive, and why", cards(run, issues, "broken")),
         section("Keep in mind", [bullets(map(prose, run.caveats))]),
-        section("Test scripts", _of_each(run, lambda subject: scripts(run, subject))),
-        section("Promises against failures", _of_each(run, lambda subject: "".join(matrices(run, subject)))),
-        section("How long each failure kept customers waiting", _waiting(run, changes)),
+        section("Test scripts", _render_per_target(run, lambda subject: scripts(run, subject))),
+        section("Promises against failures", _render_per_target(run, lambda subject: "".join(matrices(run, subject)))),
+        section("How long each failure kept customers waiting", _render_downtime(run, changes)),
         section("What a restore of the backup costs", [figures.restores(run)]),
-        section("What has changed since the last run", [_changed(run, changes)]),
-        section("Recommendations", _recommended(run)),
-        section("What was skipped, and why", _of_each(run, lambda subject: _skipped(run, subject))),
-        section("What was promised, and what is kept", _of_each(run, lambda subject: _promises(run, subject))),
+        section("What has changed since the last run", [_render_changes(run, changes)]),
+        section("Recommendations", _render_recommendations(run)),
+        section("What was skipped, and why", _render_per_target(run, lambda subject: _render_skipped(run, subject))),
+        section(
+            "What was promised, and what is kept",
+            _render_per_target(run, lambda subject: _render_promises(run, subject)),
+        ),
         section("How quickly customers were served", [figures.served(answers)]),
         section("What the system used", [figures.used(used or Used())]),
-        section("About this run", [_facts(run), f'<p class="soft">{_WORDS}</p><p class="soft">{_SCOPE}</p>']),
+        section(
+            "About this run",
+            [_render_run_details(run), f'<p class="soft">{_VERDICT_LEGEND}</p>', f'<p class="soft">{_DISCLAIMER}</p>'],
+        ),
     ]
-    back = "document.documentElement.classList.add('first')"
+    show_first_page = "document.documentElement.classList.add('first')"
     return (
-        f'<style>{STYLE}</style><a id="to-first" href="#" onclick="{back}">First page</a>'
+        f'<style>{STYLE}</style><a id="to-first" href="#" onclick="{show_first_page}">First page</a>'
         f'<main id="first"><div>{"".join(parts)}</div></main><script>{_SCRIPT}</script>'
     )
 
 
-def without_results(words: str) -> str:
-    """A whole page, for a run that has checked nothing."""
+def without_results(reason: str) -> str:
+    """Return a complete HTML page that explains why a run has checked nothing."""
     return (
         '<!doctype html><html lang="en" class="first"><meta charset="utf-8"><title>Nothing was checked</title>'
         f'<meta name="viewport" content="width=device-width"><style>{STYLE}</style>'
-        f'<main id="first"><div><h1>No promise was checked</h1><p>{text(words)}</p></div></main></html>'
+        f'<main id="first"><div><h1>No promise was checked</h1><p>{text(reason)}</p></div></main></html>'
     )
 
 
-def _head(run: Run) -> str:
-    verdict, about = _overall(run), ["holdfast report"]
+def _render_header(run: Run) -> str:
+    """Render the top of the page: the date, the overall verdict, the counts for each target, and the links."""
+    verdict = _overall_verdict(run)
+    byline = ["holdfast report"]
     if run.started and run.ended:
         minutes = round((run.ended - run.started).total_seconds() / 60)
-        about += [when(run.started), f"took {minutes} minutes" if minutes > 1 else "took a minute"]
-    counts = "".join(
-        f"<dt>{name(one.name)}</dt><dd>{''.join(mark(*pair) for pair in run.counts(one.id).items() if pair[1])}"
-        f"{small(run.uncounted(one.id))}</dd>"
-        for one in run.subjects.values()
-    )
+        byline += [when(run.started), f"took {minutes} minutes" if minutes > 1 else "took a minute"]
+    counts = ""
+    for subject in run.subjects.values():
+        badges = "".join(mark(counted, count) for counted, count in run.counts(subject.id).items() if count)
+        counts += f"<dt>{name(subject.name)}</dt><dd>{badges}{small(run.uncounted(subject.id))}</dd>"
+    notices = "".join(f"<p>{prose(stop)}.</p>" for stop in run.verdict.stops)
+    if run.repeated:
+        notices += f"<p><b>{run.repeated}</b></p>"
     return (
-        f'<p class="soft">{" · ".join(about)}</p><h1 class="{style_of(verdict)}">'
+        f'<p class="soft">{" · ".join(byline)}</p><h1 class="{style_of(verdict)}">'
         f'<i aria-hidden="true">{SIGNS[verdict]}</i>{headline(run.verdict)}</h1><dl class="counts">{counts}</dl>'
-        f"{''.join(f'<p>{prose(one)}.</p>' for one in run.verdict.stops)}"
-        f"{run.repeated and f'<p><b>{run.repeated}</b></p>'}<nav>{''.join(_LINKS)}</nav>"
+        f"{notices}<nav>{''.join(_LINKS)}</nav>"
     )
 
 
-def _overall(run: Run) -> Verdict:
-    """Green only where every promise is kept."""
-    if not run.verdict.green:
-        unknown = run.verdict.count("not known") or run.verdict.around
-        return "broken" if run.verdict.count("broken") else "not known" if unknown else "not run"
-    return "kept" if is_whole(run.verdict) else "kept in part"
+def _overall_verdict(run: Run) -> Verdict:
+    """Return the verdict of the whole run. It is "kept" only if every promise is."""
+    if run.verdict.green:
+        return "kept" if is_whole(run.verdict) else "kept in part"
+    if run.verdict.count("broken"):
+        return "broken"
+    if run.verdict.count("not known") or run.verdict.around:
+        return "not known"
+    return "not run"
 
 
-def _of_each(run: Run, part: Callable[[str], str]) -> list[str]:
-    """The part of each subject that has one, under its name where there are several."""
-    parts = [(one.name, content) for one in run.subjects.values() if (content := part(one.id))]
-    return [f"<h3>{name(title)}</h3>{content}" if len(run.subjects) > 1 else content for title, content in parts]
+def _render_per_target(run: Run, render_target: Callable[[str], str]) -> list[str]:
+    """Call `render_target` with each target's id, and return the HTML blocks that are not empty.
+
+    If the run has several targets, each block gets the target's name as a heading.
+    """
+    blocks = []
+    for subject in run.subjects.values():
+        if content := render_target(subject.id):
+            heading = f"<h3>{name(subject.name)}</h3>" if len(run.subjects) > 1 else ""
+            blocks.append(heading + content)
+    return blocks
 
 
-def _waiting(run: Run, changes: Changes) -> list[str]:
-    if tables := _of_each(run, lambda subject: costs.costs(run, subject, changes)):
+def _render_downtime(run: Run, changes: Changes) -> list[str]:
+    """Render the downtime table of each target, or the reason why no downtime was measured."""
+    if tables := _render_per_target(run, lambda subject: costs.costs(run, subject, changes)):
         return [f'<p class="soft">{costs.HOW}</p>', *tables]
-    if any(one.harmful for one in run.verdict.checks):
+    if any(result.harmful for result in run.verdict.checks):
         return ["<p>Not measured: no customers were observed through a failure in this run.</p>"]
     return ["<p>Not measured: nothing was broken on purpose in this run.</p>"]
 
 
-def _changed(run: Run, changes: Changes) -> str:
+def _render_changes(run: Run, changes: Changes) -> str:
+    """Render the changes since the previous run, and the scenarios that failed in an earlier attempt of this run."""
     items = []
-    for one in changes.found:
-        whose = f", of {run.name_of(one.result)}" if len(run.subjects) > 1 else ""
-        items.append(link(one.result, text(shortened(one.words))) + small(text(f"Compared with {one.when}{whose}")))
-    for check in (one for one in run.checks if one.red_before):
-        result, whose = check.result, f" ({run.name_of(check.result)})" if len(run.subjects) > 1 else ""
-        now = "Green now, but red" if check.verdict == "kept" else "Also red"
-        title = link(result, text(f"{now} in an earlier attempt: {result.name}{whose}")) + ids(result.promises)
-        told = (f"{when(datetime.fromtimestamp(one.stop / 1000, UTC))}: {one.first_line}" for one in check.red_before)
-        items.append(title + "".join(small(prose(shortened(one))) for one in told))
+    for change in changes.found:
+        target = f", of {run.name_of(change.result)}" if len(run.subjects) > 1 else ""
+        baseline = small(text(f"Compared with {change.when}{target}"))
+        items.append(link(change.result, text(shortened(change.words))) + baseline)
+    for check in run.checks:
+        if not check.red_before:
+            continue
+        result = check.result
+        target = f" ({run.name_of(result)})" if len(run.subjects) > 1 else ""
+        status = "Green now, but red" if check.verdict == "kept" else "Also red"
+        item = link(result, text(f"{status} in an earlier attempt: {result.name}{target}")) + ids(result.promises)
+        for attempt in check.red_before:
+            ended = when(datetime.fromtimestamp(attempt.stop / 1000, UTC))
+            item += small(prose(shortened(f"{ended}: {attempt.first_line}")))
+        items.append(item)
     return bullets(items) or f"<p>{text(changes.otherwise)}</p>"
 
 
-def _recommended(run: Run) -> Iterator[str]:
-    """What is worth doing although, or because, a promise is not broken today."""
-    found: dict[str, list[str]] = {}
-    for one in run.outages:
-        seen, whose = one.outage, f" ({run.name_of(one.result)})" if len(run.subjects) > 1 else ""
-        if seen.risk:
-            luck = ", or the promise is kept only by luck" if one.verdict == "kept" else ""
-            advice = f"{_FORMULA.sub('', seen.risk)}. Lower these settings{luck}."
-        elif seen.most is not None and seen.promised and _CLOSE * seen.promised < seen.most <= seen.promised:
-            way = f" ({seen.who})" if seen.one_of_several else ""
-            advice = f"customers wait {length_of(seen)}{way}. That is close to the {seen.promised:g} s promised."
+def _render_recommendations(run: Run) -> Iterator[str]:
+    """Yield HTML advice about risky settings, outages close to their limit, and scenarios that were not selected."""
+    faults_by_advice: dict[str, list[str]] = {}
+    for failure in run.outages:
+        outage = failure.outage
+        limit = outage.promised
+        if outage.risk:
+            warning = ", or the promise is kept only by luck" if failure.verdict == "kept" else ""
+            advice = f"{_FORMULA.sub('', outage.risk)}. Lower these settings{warning}."
+        elif outage.most is not None and limit and _NEAR_LIMIT_RATIO * limit < outage.most <= limit:
+            endpoint = f" ({outage.who})" if outage.one_of_several else ""
+            advice = f"customers wait {length_of(outage)}{endpoint}. That is close to the {limit:g} s promised."
         else:
             continue
-        found.setdefault(advice, []).append(one.what + whose)
-    yield bullets(text(f"When {', or when '.join(dict.fromkeys(same))}, {advice}") for advice, same in found.items())
-    if any(len(one.results) < one.written for one in run.verdict.judged):
-        yield f"<p>{_UNSELECTED}</p>{code(run.command)}"
+        target = f" ({run.name_of(failure.result)})" if len(run.subjects) > 1 else ""
+        faults_by_advice.setdefault(advice, []).append(failure.what + target)
+    items = []
+    for advice, faults in faults_by_advice.items():
+        conditions = ", or when ".join(dict.fromkeys(faults))
+        items.append(text(f"When {conditions}, {advice}"))
+    yield bullets(items)
+    if any(len(judged.results) < judged.written for judged in run.verdict.judged):
+        yield f"<p>{_PARTIAL_RUN_NOTE}</p>{code(run.command)}"
 
 
-def _skipped(run: Run, subject: str) -> str:
-    reasons: dict[str, list[str]] = {}
-    for one in (one for one in run.skipped if one.subject == subject):
-        reasons.setdefault(one.first_line, []).append(f"<p>{text(one.name)}{ids(one.promises)}</p>")
-    return table("skips", ("Check", "Why"), (("".join(same), prose(why)) for why, same in reasons.items()))
+def _render_skipped(run: Run, subject: str) -> str:
+    """Render a table of one target's skipped scenarios, grouped by the reason."""
+    by_reason: dict[str, list[str]] = {}
+    for result in run.skipped:
+        if result.subject == subject:
+            by_reason.setdefault(result.first_line, []).append(f"<p>{text(result.name)}{ids(result.promises)}</p>")
+    rows = [("".join(scenarios), prose(reason)) for reason, scenarios in by_reason.items()]
+    return table("skips", ("Check", "Why"), rows)
 
 
-def _promises(run: Run, subject: str) -> str:
-    own = (one for one in run.promises if one.subject.id == subject)
-    return table("promises", ("Promise", "Limit", "Verdict"), map(_promise, own))
+def _render_promises(run: Run, subject: str) -> str:
+    """Render a table of one target's promises, with their limits and verdicts."""
+    rows = [_promise_cells(promised) for promised in run.promises if promised.subject.id == subject]
+    return table("promises", ("Promise", "Limit", "Verdict"), rows)
 
 
-def _promise(one: Promised) -> Sequence[str]:
-    promise, statuses = one.promise, [result.status for result in one.judged.results]
+def _promise_cells(promised: Promised) -> Sequence[str]:
+    """Return the HTML cells of a promise's table row: its title, its limit and its verdict."""
+    promise = promised.promise
     limit = "" if promise.limit == "none" else text(promise.limit)
-    checks = max(one.judged.written, len(statuses))
-    ended = "ran" if one.verdict == "kept in part" else "passed"
-    counted = (
-        f"{statuses.count('passed')} of {checks} checks {ended}" if checks > 1 and {*statuses} - {"skipped"} else ""
-    )
-    return (
-        text(promise.title) + ids([promise.id]),
-        f"<b>{text(f'Agreed here: {one.agreed}.')}</b>{small(limit and f'Usually: {limit}')}" if one.agreed else limit,
-        mark(one.verdict) + small(counted if checks else "it has no test yet"),
-    )
+    if promised.agreed:
+        default_limit = small(f"Usually: {limit}") if limit else ""
+        agreed_limit = text(f"Agreed here: {promised.agreed}.")
+        limit = f"<b>{agreed_limit}</b>{default_limit}"
+
+    statuses = [result.status for result in promised.judged.results]
+    total = max(promised.judged.written, len(statuses))
+    note = ""
+    if not total:
+        note = "it has no test yet"
+    elif total > 1 and any(status != "skipped" for status in statuses):
+        verb = "ran" if promised.verdict == "kept in part" else "passed"
+        note = f"{statuses.count('passed')} of {total} checks {verb}"
+    return text(promise.title) + ids([promise.id]), limit, mark(promised.verdict) + small(note)
 
 
-def _facts(run: Run) -> str:
-    moments = {"Began": run.started, "Ended": run.ended}
-    facts: Iterable[tuple[str, str]] = (
-        *((title, when(moment)) for title, moment in moments.items() if moment),
-        ("Run", run.id),
-        ("Cluster (context)", run.context),
-        *((f"Version of {one}", run.versions.get(one, "")) for one in ("holdfast", "Kubernetes")),
-        *((f"Images of {one.name}", ", ".join(one.images)) for one in run.subjects.values()),
-    )
-    return table("facts", ("", ""), ((text(title), text(value or _NOT_RECORDED)) for title, value in facts))
+def _render_run_details(run: Run) -> str:
+    """Render a table with the run's times, id, cluster, versions and container images."""
+    times = {"Began": run.started, "Ended": run.ended}
+    rows = [(title, when(moment)) for title, moment in times.items() if moment]
+    rows += [("Run", run.id), ("Cluster (context)", run.context)]
+    for product in ("holdfast", "Kubernetes"):
+        rows.append((f"Version of {product}", run.versions.get(product, "")))
+    for subject in run.subjects.values():
+        rows.append((f"Images of {subject.name}", ", ".join(subject.images)))
+    return table("facts", ("", ""), ((text(title), text(value or _NOT_RECORDED)) for title, value in rows))

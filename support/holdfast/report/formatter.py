@@ -1,8 +1,8 @@
 """behave's formatter for the report: `format = ["holdfast.report.formatter:HoldfastFormatter"]`.
 
-It does what allure-behave's formatter does and what that one leaves out in behave 1.3: scenarios inside a Rule, errors
-in hooks and clean-ups, reasons of skips, descriptions and tags of rules, trouble outside of any scenario. It chooses
-its folder itself (see folders.results_dir), writes nothing in a dry run and leaves the console to the next formatter.
+It extends allure-behave's formatter with what that omits in behave 1.3: scenarios inside a Rule, errors in hooks and
+clean-ups, skip reasons, the descriptions and tags of rules, and errors outside any scenario. It chooses its own folder
+(see `folders.results_dir`), writes nothing in a dry run, and leaves the console to the next formatter.
 """
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
@@ -39,71 +39,80 @@ from holdfast.report.outcome import (
 from holdfast.report.redaction import redact
 
 _active: HoldfastFormatter | None = None
-_prints = True  # causes and outages, which behave's own formatters do not know of
+_prints_details = True  # whether to print causes and outages, which behave's own formatters do not show
 
 
 @contextmanager
 def told_by_console() -> Iterator[None]:
-    """While holdfast's console shows causes and outages itself."""
-    global _prints
-    _prints = False
+    """Stop this formatter from printing causes and outages inside the block, because holdfast's console shows them."""
+    global _prints_details
+    _prints_details = False
     try:
         yield
     finally:
-        _prints = True
+        _prints_details = True
 
 
 def is_written() -> bool:
-    """Whether this process writes results."""
+    """Return whether this process writes Allure results."""
     return _active is not None
 
 
 def hears_of_clean_ups() -> bool:
-    """Whether results will have a failed clean-up: from this process's first rule or scenario on."""
+    """Return whether a failed clean-up would appear in the results. That is so from the first rule or scenario on."""
     return _active is not None and _active.hears_of_clean_ups
 
 
 def outage_lines() -> Sequence[str]:
-    """Of the scenario that has ended last."""
+    """Return the console lines that describe the outages of the most recently finished scenario."""
     return _active.listener.outages if _active is not None else ()
 
 
-def _print(lines: Iterable[str]) -> None:
-    """To the real stdout, because behave captures the output of hooks."""
-    for line in lines if _prints else ():
+def _print_details(lines: Iterable[str]) -> None:
+    """Print lines with secrets masked, unless holdfast's console shows them.
+
+    They go to the real stdout, because behave captures the output of hooks.
+    """
+    if not _prints_details:
+        return
+    for line in lines:
         print(inert(redact(line)), file=sys.__stdout__, flush=True)
 
 
 def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
-    """Adds diagnosed causes to the running scenario's failure message, and prints them."""
+    """Add diagnosed causes to the running scenario's failure message, and print them.
+
+    `meanwhile` lists events that happened at the same time but may be unrelated.
+    """
     if _active is not None:
         _active.listener.causes.extend(causes)
         _active.listener.meanwhile.extend(meanwhile)
-    _print(str(entry) for entry in diagnosis_entries(causes, meanwhile))
+    _print_details(str(entry) for entry in diagnosis_entries(causes, meanwhile))
 
 
-def expect_red(known: Iterable[str]) -> None:
-    """Adds known defects to the running scenario's failure message."""
+def expect_red(defects: Iterable[str]) -> None:
+    """Add known defects to the running scenario's failure message."""
     if _active is not None:
-        _active.listener.known.extend(known)
+        _active.listener.known.extend(defects)
 
 
-def contradiction(platform: Callable[[], str]) -> Explanation | str:
-    """The message for a flaky pass: the scenario was red before and nothing has changed. Otherwise empty.
+def contradiction(describe_platform: Callable[[], str]) -> Explanation | str:
+    """Return a message if the running scenario failed before and nothing has changed, so that a pass is flaky.
 
-    `platform` describes the system's configuration; it is called only when a report is written.
+    Otherwise return "". `describe_platform` returns the platform's configuration, and is called only if a report is
+    written.
     """
-    return _active.listener.contradiction(platform()) if _active is not None else ""
+    return _active.listener.contradiction(describe_platform()) if _active is not None else ""
 
 
 def also_checked(promises: Iterable[str]) -> None:
-    """Counts the running scenario's result for these promises, too."""
+    """Count the running scenario's result for these promise ids, in addition to those in its tags."""
     if _active is not None:
         _active.listener.file_under(promises)
 
 
 class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
-    """Writes Allure results; must stand before the console's formatter, so that both show redacted messages."""
+    """Writes Allure results. It must be listed before the console's formatter, so that both show redacted messages."""
 
     def __init__(self, stream_opener: Any, config: Any) -> None:
         global _active  # behave creates its formatters and does not expose them
@@ -113,28 +122,29 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self._feature: Any = None
         self._rule: Any = None
         self._runner: Any = None
-        self._begun = self.hears_of_clean_ups = False
-        self._reported = 0
+        self._has_started = self.hears_of_clean_ups = False
+        self._reported_errors = 0
         self._wrapping = ExitStack()
         if not self.writes:
             return
         folder = results_dir()
         if RUN_DIR_VARIABLE not in os.environ:
-            result_files.clear(folder)  # of the last plain `behave`; a run folder is shared by workers
+            result_files.clear(folder)  # left by the last plain `behave`; a run folder is shared by workers, and stays
         self.file_logger = RedactingLogger(folder)
         allure_commons.plugin_manager.register(self.listener)
         allure_commons.plugin_manager.register(self.file_logger)
         sys.stdout = cast("TextIO", RedactingStream(sys.stdout))  # behave prints errors of hooks there
-        self._wrapping.enter_context(scenario_runs.wrapped_by(self._run))
+        self._wrapping.enter_context(scenario_runs.wrapped_by(self._run_scenario))
         _active = self
 
     def uri(self, _uri: str) -> None:
+        """Finish the previous feature, if it is still open, when behave starts a new feature file."""
         if self._feature is not None:  # behave does not call `eof` for a feature that a hook has skipped
             self.eof()
-        self._begun = True
+        self._has_started = True
 
     def feature(self, feature: Any) -> None:
-        """A feature begins: from here on its scenarios report themselves, wherever in it they stand."""
+        """Start reporting a feature and all its scenarios, including those inside rules."""
         self._feature = feature
         self.listener.start_file()
         if self.writes:
@@ -142,36 +152,40 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
                 rule.run = partial(self._run_rule, rule.run)
 
     def rule(self, rule: Any) -> None:
+        """Remember the Gherkin rule that behave is starting."""
         self._rule = rule
 
     def rule_finished(self) -> None:
-        """A rule, its hooks and clean-ups are over."""
-        self._report_container(self._rule, "rule")
+        """Report any errors in the hooks and clean-ups of the rule that has just finished."""
+        self._report_hook_errors(self._rule, "rule")
         self._rule = None
 
     def match(self, match: Any) -> None:
+        """Start the Allure result of the step that behave has matched, except in a dry run."""
         if self.writes:
             super().match(match)
 
     def result(self, step: Any) -> None:
+        """Record a finished step, and mask secrets in its error and output for the formatters that follow."""
         tell_error(step)
         redact_statement(step)
         if self.writes:
             super().result(step)
 
     def eof(self) -> None:
-        """A feature, its hooks and clean-ups are over."""
-        self._report_container(self._feature, "capability")
+        """Finish the current feature, and report any errors in its hooks and clean-ups."""
+        self._report_hook_errors(self._feature, "capability")
         self._feature = None
         self.listener.stop_feature()
 
     def close(self) -> None:
+        """Report any remaining errors at the end of the run, unregister from Allure, and restore stdout."""
         global _active
         if self.writes:
             self._wrapping.close()
             if self._feature is not None:
                 self.eof()
-            self._report_rest()
+            self._report_remaining_errors()
             self.listener.stop_session()
             _active = None
             for plugin in (self.file_logger, self.listener):
@@ -181,74 +195,87 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self.close_stream()
 
     def close_stream(self) -> None:
-        """The stream that behave offers was never opened."""
+        """Drop behave's output stream without closing it, because this formatter never opens it."""
         self.stream = None
 
     def report_run_error(self, where: str, error: BaseException) -> None:
+        """Report an error that belongs to no scenario. `where` names the hook or clean-up that raised it."""
         self._report_run(f"{WHOLE}: {where}", Outcome(BROKEN, explain_error(error), trace_of(error), error))
 
     def _report_run(self, name: str, outcome: Outcome) -> None:
-        self._reported += 1
+        """Report a run-level error both as a global Allure error and as a separate result."""
+        self._reported_errors += 1
         report_globally(outcome.message, outcome.trace)
         self.listener.report_around(name, outcome)
 
     def _run_rule(self, run: Any, runner: Any) -> bool:
-        """If its hook fails, none of its scenarios runs, but the clean-ups do."""
-        self._listen_to_clean_ups(runner.context)
+        """Run a rule, recording errors in its clean-ups, and return whether it failed.
+
+        The clean-ups run even if the rule's hook fails and none of its scenarios starts.
+        """
+        self._record_clean_up_errors(runner.context)
         return bool(run(runner))
 
-    def _run(self, scenario: Any, run: Any, runner: Any) -> bool:
+    def _run_scenario(self, scenario: Any, run: Any, runner: Any) -> bool:
+        """Run a scenario with behave's `run` method, write its result, and return whether it failed."""
         if self._feature is None:  # behave also walks through features of which nothing is selected
             return bool(run(runner))
         self._runner = runner
-        self._listen_to_clean_ups(runner.context)
+        self._record_clean_up_errors(runner.context)
         failed = self.listener.run_scenario(scenario, run, runner)
-        _print(self.listener.outages)
+        _print_details(self.listener.outages)
         tell_error(scenario)
         redact_statement(scenario)
         return failed
 
-    def _listen_to_clean_ups(self, context: Any) -> None:
-        """Wraps the context's on_cleanup_error handler, the only place where behave exposes a clean-up's error."""
+    def _record_clean_up_errors(self, context: Any) -> None:
+        """Wrap the context's `on_cleanup_error` handler, the only place where behave exposes a clean-up's error."""
         handler = getattr(context, "on_cleanup_error", context.print_cleanup_error)
         if getattr(handler, "holdfast", False):
             return
 
-        def note(context: Any, function: Any, error: BaseException) -> None:
-            self.listener.clean_ups.add(_name_of(function), error)
+        def record_error(context: Any, function: Any, error: BaseException) -> None:
+            self.listener.clean_ups.add(_clean_up_name(function), error)
             handler(context, function, error)
 
-        note.holdfast = True  # type: ignore[attr-defined]
-        context._set_root_attribute("on_cleanup_error", note)
+        record_error.holdfast = True  # type: ignore[attr-defined]
+        context._set_root_attribute("on_cleanup_error", record_error)
         self.hears_of_clean_ups = True
 
-    def _report_container(self, entity: Any, kind: str) -> None:
+    def _report_hook_errors(self, entity: Any, kind: str) -> None:
+        """Write a separate result if a hook or clean-up of this feature or rule has failed."""
         if not self.writes or entity is None:
             return
         outcome = container_outcome(entity, self.listener.clean_ups.take())
         if outcome is not None:
-            self._reported += 1
+            self._reported_errors += 1
             rule = entity if kind == "rule" else None
             self.listener.report_around(f"Around the {kind}: {entity.name}", outcome, self._feature, rule)
 
-    def _report_rest(self) -> None:
-        """What behave counts as failed, but nothing has reported: the report must not be greener than the exit code."""
+    def _report_remaining_errors(self) -> None:
+        """Report failures that behave counts but no result shows yet, so that the report agrees with the exit code."""
         for name, error in self.listener.clean_ups.take():
             self.report_run_error(f"clean-up {name}", error)
         runner = self._runner
-        if not self._begun and not self._reported:
-            missed = Explanation("The run ended before its first feature.").with_note("", "The console says why.")
-        elif runner is not None and runner.aborted and not self._reported:
-            missed = Explanation("The run was stopped before its end.").with_note("", "The console says by what.")
+        if not self._has_started and not self._reported_errors:
+            explanation = Explanation("The run ended before its first feature.").with_note(
+                "", "See the console output for the reason."
+            )
+        elif runner is not None and runner.aborted and not self._reported_errors:
+            explanation = Explanation("The run was stopped before its end.").with_note(
+                "", "See the console output for the reason."
+            )
         elif runner is not None and runner.hook_failures and not self.listener.red:
-            missed = Explanation("A hook of the run failed.").with_note("", "The console says which.")
+            explanation = Explanation("A hook of the run failed.").with_note(
+                "", "See the console output for its name and error."
+            )
         else:
             return
-        self._report_run(WHOLE, Outcome(BROKEN, missed))
+        self._report_run(WHOLE, Outcome(BROKEN, explanation))
 
 
-def _name_of(function: Any) -> str:
-    """The name of the function that was registered, behind the wrapper that behave puts around its arguments."""
+def _clean_up_name(function: Any) -> str:
+    """Return the name of a clean-up function, looking through the wrapper in which behave binds its arguments."""
     for cell in getattr(function, "__closure__", None) or ():
         inner = cell.cell_contents
         if callable(inner):

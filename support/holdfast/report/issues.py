@@ -1,4 +1,4 @@
-"""Groups the red results of a run by their explanation, and selects what a summary shows of each."""
+"""Groups a run's failed and inconclusive results by their explanation, and selects what a summary shows of each."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _MAX_MEANWHILE = 2
 
 @dataclass(frozen=True, slots=True)
 class Issue:
-    """The red results of one subject that have the same explanation."""
+    """The failed or inconclusive results of one target that have the same explanation."""
 
     words: str  # the headline
     reasons: Sequence[Detail]  # the most useful causes or observations, each shortened to a line
@@ -44,18 +44,20 @@ class Issue:
 
 
 def issues(verdict: RunVerdict, status: str) -> list[Issue]:
-    """Return the issues of the results with this status. Those with a known change come first."""
+    """Group the results that have this Allure status by target and explanation. Issues with a known fix come first."""
     groups: dict[tuple[str, str], list[Result]] = {}
     for result in (*verdict.findings, *verdict.around):
         if result.status == status:
             explanation = result.explanation
             without_proof = replace(explanation, advice=replace(explanation.advice, prove=""))  # it names the scenario
             groups.setdefault((result.subject, str(without_proof)), []).append(result)
-    return sorted(map(_issue_of, groups.values()), key=lambda issue: not issue.advice.changes)
+    return sorted(map(_build_issue, groups.values()), key=lambda issue: not issue.advice.changes)
 
 
 def shown_issues(verdict: RunVerdict) -> list[Issue]:
-    """Return all issues in reading order: broken promises first, and each change in full only once."""
+    """Return all issues for display, broken promises first. A repeated fix is replaced with a reference to
+    the first.
+    """
     ordered = []
     shown_changes: set[Suggestion] = set()
     for issue in (*issues(verdict, "failed"), *issues(verdict, "broken")):
@@ -76,7 +78,8 @@ def shortened(line: str, length: int = _LINE_LENGTH) -> str:
     return line[: length - len(ellipsis)].rsplit(" ", 1)[0] + ellipsis
 
 
-def _issue_of(results: Sequence[Result]) -> Issue:
+def _build_issue(results: Sequence[Result]) -> Issue:
+    """Combine results that have the same explanation into one issue, with the commands that rerun them."""
     first = results[0]
     explanation = first.explanation
     observations = list(explanation.observations) or explanation.texts(SEEN)[:1]  # or those of a quoted error
@@ -85,11 +88,11 @@ def _issue_of(results: Sequence[Result]) -> Issue:
         observations = plain_text.without_ledger_entries(observations)
         remedies = [plain_text.bare_remedy(remedy) for remedy in remedies]
 
-    reasons = dict.fromkeys(_on_one_line(reason) for reason in _reasons(explanation, observations))
-    proofs = dict.fromkeys(result.explanation.advice.prove or result.again for result in results)
+    reasons = dict.fromkeys(_fit_on_one_line(reason) for reason in _reasons(explanation, observations))
+    commands = dict.fromkeys(result.explanation.advice.prove or result.again for result in results)
     advice = Advice(
         changes=(*explanation.advice.changes, *map(Suggestion, remedies)),
-        prove=" &&\n".join(proof for proof in proofs if proof),
+        prove=" &&\n".join(command for command in commands if command),
         look_at=explanation.advice.look_at,
     )
     return Issue(first.first_line or first.name, list(reasons), results, advice)
@@ -97,8 +100,10 @@ def _issue_of(results: Sequence[Result]) -> Issue:
 
 def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Detail]:
     """Return the causes of a failure, or what was observed if no cause is known."""
-    news = [observation for observation in dict.fromkeys(observations) if observation not in explanation.headline]
-    observed = [Detail(SEEN, "; ".join(_most_varied(news)))] if news else []
+    new_observations = [
+        observation for observation in dict.fromkeys(observations) if observation not in explanation.headline
+    ]
+    observed = [Detail(SEEN, "; ".join(_pick_varied_observations(new_observations)))] if new_observations else []
     known = [Detail(KNOWN, defect) for defect in explanation.texts(KNOWN)]
     causes = [Detail(WHY, cause) for cause in explanation.texts(CAUSE)]
 
@@ -115,7 +120,7 @@ def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Deta
     return [*known, *observed, *meanwhile]
 
 
-def _most_varied(observations: Sequence[str]) -> list[str]:
+def _pick_varied_observations(observations: Sequence[str]) -> list[str]:
     """Choose the observations to show, so that many about one subject do not crowd out one about another."""
     first_by_subject: dict[str, str] = {}
     for observation in observations:
@@ -125,9 +130,11 @@ def _most_varied(observations: Sequence[str]) -> list[str]:
 
 
 def _blames_slow_settings(explanation: Explanation) -> bool:
+    """Return whether the failure is attributed to settings that make a failover slower than its limit."""
     return explanation.blames_settings or any(finding.code == SLOW_FAILOVER.code for finding in explanation.findings)
 
 
-def _on_one_line(reason: Detail) -> Detail:
-    room = _LINE_LENGTH - (len(reason.inline()) - len(reason.text))
-    return Detail(reason.label, shortened(" ".join(reason.text.split()), room))
+def _fit_on_one_line(reason: Detail) -> Detail:
+    """Collapse a reason's whitespace, and shorten it so that it fits on one line with its label."""
+    max_length = _LINE_LENGTH - (len(reason.inline()) - len(reason.text))
+    return Detail(reason.label, shortened(" ".join(reason.text.split()), max_length))

@@ -1,7 +1,7 @@
 """Writes a run's results as JUnit XML for CI.
 
-behave's own writer leaves out what broke around scenarios and why something was skipped, counts no time inside a rule,
-and some names make its files unreadable.
+behave's own reporter omits errors outside scenarios and skip reasons, counts no time inside a rule, and writes invalid
+XML for some names.
 """
 
 from __future__ import annotations
@@ -26,60 +26,72 @@ from holdfast.report.verdict import last_told
 FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
 # Allure status -> JUnit element, and the attribute that counts it.
 _ELEMENTS = {"failed": ("failure", "failures"), "broken": ("error", "errors"), "skipped": ("skipped", "skipped")}
-_PLACE = re.compile(r"(?P<file>.+\.feature):(?P<line>\d+)")
+_LOCATION = re.compile(r"(?P<file>.+\.feature):(?P<line>\d+)")
 
 
 class JUnit(Reporter):  # type: ignore[misc]
-    """In the place of behave's own: `--junit`, `--junit-directory`."""
+    """Replaces behave's own JUnit reporter for `--junit` and `--junit-directory`."""
 
     def feature(self, feature: Any) -> None:
         """Nothing to do: `end` reads the Allure results."""
 
     def end(self) -> None:
-        """Every result is written by now."""
+        """Write the JUnit file at the end of the run, when all Allure results exist."""
         write(last_told(results_dir()), Path(self.config.junit_directory) / FILE)
 
 
 def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:
-    """Writes results of Allure into a file: a suite for each feature, a case for each scenario, times in seconds."""
+    """Write Allure results as JUnit XML, with a test suite for each feature and a test case for each scenario."""
     suites: dict[str, list[Mapping[str, Any]]] = {}
     for result in results:
         suites.setdefault(".".join(result["titlePath"][:2]), []).append(result)  # system and capability
-    root = Element("testsuites", {"name": "holdfast", **_counts(results)})
-    for name, own in suites.items():
-        began = datetime.fromtimestamp(min(result["start"] for result in own) / 1000, UTC)
-        about = {"name": readable(name), "timestamp": f"{began:%Y-%m-%dT%H:%M:%S}", **_counts(own)}
-        suite = SubElement(root, "testsuite", about)
-        for result in own:
+    root = Element("testsuites", {"name": "holdfast", **_total_attributes(results)})
+    for name, suite_results in suites.items():
+        began = datetime.fromtimestamp(min(result["start"] for result in suite_results) / 1000, UTC)
+        attributes = {
+            "name": readable(name),
+            "timestamp": f"{began:%Y-%m-%dT%H:%M:%S}",
+            **_total_attributes(suite_results),
+        }
+        suite = SubElement(root, "testsuite", attributes)
+        for result in suite_results:
             _add_case(suite, result)
     indent(root)
     file.parent.mkdir(parents=True, exist_ok=True)
     ElementTree(root).write(file, encoding="utf-8", xml_declaration=True)
 
 
-def write_trouble(words: str, file: Path) -> None:
-    """Writes the file of a run that has no results: one error with these words."""
+def write_trouble(message: str, file: Path) -> None:
+    """Write a JUnit file with a single error, for a run that has no results."""
     now = time.time() * 1000
     result = {"name": WHOLE, "fullName": WHOLE, "titlePath": [AROUND], "start": now, "stop": now, "status": "broken"}
-    write([result | {"statusDetails": {"message": redact(words)}}], file)
+    write([result | {"statusDetails": {"message": redact(message)}}], file)
 
 
-def _counts(results: Sequence[Mapping[str, Any]]) -> dict[str, str]:
-    found = Counter(result["status"] for result in results)
-    counts = {attribute: str(found[status]) for status, (_, attribute) in _ELEMENTS.items()}
-    return {"tests": str(len(results)), **counts, "time": f"{sum(map(_seconds, results)):.3f}"}
+def _total_attributes(results: Sequence[Mapping[str, Any]]) -> dict[str, str]:
+    """Return the JUnit attributes that total these results: tests, failures, errors, skipped and time."""
+    statuses = Counter(result["status"] for result in results)
+    counts = {attribute: str(statuses[status]) for status, (_, attribute) in _ELEMENTS.items()}
+    return {"tests": str(len(results)), **counts, "time": f"{sum(map(_duration_s, results)):.3f}"}
 
 
 def _add_case(suite: Element, result: Mapping[str, Any]) -> None:
-    place = _PLACE.fullmatch(result["fullName"])
-    about = {"classname": suite.attrib["name"], "name": readable(result["name"]), "time": f"{_seconds(result):.3f}"}
-    case = SubElement(suite, "testcase", about | (place.groupdict() if place else {}))
+    """Add a `<testcase>` element for an Allure result to a JUnit test suite."""
+    location = _LOCATION.fullmatch(result["fullName"])
+    attributes = {
+        "classname": suite.attrib["name"],
+        "name": readable(result["name"]),
+        "time": f"{_duration_s(result):.3f}",
+    }
+    case = SubElement(suite, "testcase", attributes | (location.groupdict() if location else {}))
     if result["status"] in _ELEMENTS:
         details = result.get("statusDetails", {})
         message = readable(details.get("message", ""))
-        trouble = SubElement(case, _ELEMENTS[result["status"]][0], message=readable(explanation_in(result).headline))
-        trouble.text = "\n".join(filter(None, [message, readable(details.get("trace", ""))]))
+        status_element = SubElement(
+            case, _ELEMENTS[result["status"]][0], message=readable(explanation_in(result).headline)
+        )
+        status_element.text = "\n".join(filter(None, [message, readable(details.get("trace", ""))]))
 
 
-def _seconds(result: Mapping[str, Any]) -> float:
+def _duration_s(result: Mapping[str, Any]) -> float:
     return float(result["stop"] - result["start"]) / 1000

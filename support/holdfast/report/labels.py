@@ -1,4 +1,4 @@
-"""How a scenario is filed in the report: system, capability, business rule, promises, and the words around them."""
+"""Builds a scenario's Allure metadata: its name, labels, links, description and history id."""
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
 
@@ -20,19 +20,21 @@ from holdfast.base.paths import is_own, path_in_workspace
 
 # The id of a promise as tags carry it: AB-205, AB-1152, AB-H-09, AB-S-28.
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
-REQUIREMENT_LABEL = "requirement"  # under which a result carries it
-OUTSIDE = "suite"  # what a feature belongs to that lies in no folder of a system
-AROUND, WHOLE = "around the scenarios", "The run as a whole"  # where trouble of no scenario is filed, and its name
-SUBJECT_LABEL = "subject"  # under which a result says of whom it speaks
-OWN_LABEL = "own"  # file and line of a scenario that is not shipped
+REQUIREMENT_LABEL = "requirement"  # the result label that holds a promise id
+OUTSIDE = "suite"  # the system of a feature that is not in any system's folder
+# The group and the name of the result for an error outside any scenario. Both are part of its history id.
+AROUND = "around the scenarios"
+WHOLE = "The run as a whole"
+SUBJECT_LABEL = "subject"  # the result label that holds the id of the target under test
+OWN_LABEL = "own"  # the result label that holds the file and line of a user-written scenario
 # Tags for behave itself, not for readers.
-_HIDDEN = ("fixture.", "use.with_", "not.with_", "active.with_")
+_HIDDEN_TAG_PREFIXES = ("fixture.", "use.with_", "not.with_", "active.with_")
 _BOLD = re.compile(r"\*\*(.+?)\*\*")
-_ROW_MARK = " -- @"  # what behave puts between the name of an outline and the number of the row
+_ROW_SEPARATOR = " -- @"  # what behave puts between the name of an outline and the number of the row
 
 
 def system_of(filename: str) -> str:
-    """The system that a feature file belongs to: the folder under `features`, else the folder it lies in."""
+    """Return the system that a feature file belongs to: its top folder under `features`, or else its parent folder."""
     parts = Path(filename).parts[:-1]
     if "features" not in parts and not Path(filename).is_absolute():  # behave may have started inside features/
         parts = path_in_workspace(filename).parts[:-1]
@@ -43,26 +45,30 @@ def system_of(filename: str) -> str:
 
 
 def rule_of(scenario: Any) -> Any:
-    """The rule around a scenario, also around the outline that made it; None outside of rules."""
-    above = scenario.parent
-    while above is not None and above.type != "rule":
-        above = above.parent
-    return above
+    """Return the Gherkin rule that contains a scenario or its outline, or None if there is none."""
+    ancestor = scenario.parent
+    while ancestor is not None and ancestor.type != "rule":
+        ancestor = ancestor.parent
+    return ancestor
 
 
 def promise_of(step: Any) -> str:
-    """The one promise that a Then judges; empty when it speaks for all those of its scenario."""
+    """Return the id of the one promise that a Then step checks, or "" if it counts for all promises of its
+    scenario.
+    """
     return str(getattr(step, "promise", ""))
 
 
 def bare_name_of(scenario: Any) -> str:
-    """The scenario's name without what behave appends to that of a row."""
+    """Return a scenario's name without the suffix that behave appends for a row of an outline."""
     name = str(scenario.name or scenario.keyword)
-    return name.split(_ROW_MARK, 1)[0].rstrip() if scenario._row is not None else name
+    return name.split(_ROW_SEPARATOR, 1)[0].rstrip() if scenario._row is not None else name
 
 
 def name_of(scenario: Any) -> str:
-    """The scenario's name; rows of an outline that would look alike get their values behind it."""
+    """Return a scenario's display name. A row of an outline gets its values appended if the name has no
+    placeholder.
+    """
     name, row = bare_name_of(scenario), scenario._row
     if row is None or "<" in str(scenario.parent.name):
         return name
@@ -70,24 +76,28 @@ def name_of(scenario: Any) -> str:
 
 
 def tags_of(scenario: Any) -> list[str]:
-    """All tags that hold for the scenario, outermost first, each once."""
+    """Return the tags of a scenario's feature, its rule and the scenario itself, in that order, without duplicates."""
     rule = rule_of(scenario)
     inherited = [*scenario.feature.tags, *(rule.tags if rule else ())]
-    return list(dict.fromkeys(str(tag) for tag in [*inherited, *_own_tags(scenario)]))
+    return list(dict.fromkeys(str(tag) for tag in [*inherited, *_tags_as_written(scenario)]))
 
 
-def _own_tags(scenario: Any) -> list[str]:
-    """As they are written: behave takes the slashes of links out of the tags of an outline's rows."""
+def _tags_as_written(scenario: Any) -> list[str]:
+    """Return a scenario's own tags as written in the file. For outline rows, behave strips the slashes from links."""
     if scenario._row is None:
         return list(scenario.tags)
-    written = [tag for holder in (scenario.parent, *scenario.parent.examples) for tag in holder.tags]
-    filled = [ScenarioOutlineBuilder.render_template(str(tag), scenario._row) for tag in written]
-    return [tag for tag in filled if Tag.make_name(tag, unescape=True) in scenario.tags]
+    tags = []
+    for holder in (scenario.parent, *scenario.parent.examples):
+        for template in holder.tags:
+            tag = ScenarioOutlineBuilder.render_template(str(template), scenario._row)
+            if Tag.make_name(tag, unescape=True) in scenario.tags:
+                tags.append(tag)
+    return tags
 
 
 def labels_of(scenario: Any) -> list[Label]:
-    """Epic, feature, story, severity, the promises and the tags a reader cares about."""
-    parsed = [parse_tag(tag) for tag in tags_of(scenario) if not tag.startswith(_HIDDEN)]
+    """Return a scenario's Allure labels: epic, feature, story, severity, promises, target and visible tags."""
+    parsed = [parse_tag(tag) for tag in tags_of(scenario) if not tag.startswith(_HIDDEN_TAG_PREFIXES)]
     labels = [Label(name="severity", value="normal"), *(label for label in parsed if isinstance(label, Label))]
     labels += [Label(name=REQUIREMENT_LABEL, value=tag) for tag in tags_of(scenario) if REQUIREMENT.fullmatch(tag)]
     if subject := str(getattr(scenario.feature, "subject", "")):
@@ -98,35 +108,37 @@ def labels_of(scenario: Any) -> list[Label]:
 
 
 def filed_under(feature: Any, rule: Any | None, labels: list[Label]) -> list[Label]:
-    """These labels, and those that file a result under its system, capability and rule."""
-    own_epic = any(label.name == "epic" for label in labels)
-    filing = [] if own_epic else [Label(name="epic", value=system_of(str(feature.filename)))]
-    filing.append(Label(name="feature", value=feature.name))
+    """Return `labels` plus the Allure labels that group a result by system (epic), feature and rule (story)."""
+    has_epic = any(label.name == "epic" for label in labels)
+    grouping = [] if has_epic else [Label(name="epic", value=system_of(str(feature.filename)))]
+    grouping.append(Label(name="feature", value=feature.name))
     if rule is not None:
-        filing.append(Label(name="story", value=rule.name))
-    filing += [Label(name="framework", value="behave"), Label(name="language", value=platform_label())]
-    return [*filing, *labels_set(labels)]
+        grouping.append(Label(name="story", value=rule.name))
+    grouping += [Label(name="framework", value="behave"), Label(name="language", value=platform_label())]
+    return [*grouping, *labels_set(labels)]
 
 
 def links_of(scenario: Any, issue_pattern: str | None = None, link_pattern: str | None = None) -> list[Link]:
-    """Links given by `@allure.link...` and `@allure.issue...` tags; a pattern makes an address of a bare number."""
+    """Return the links from `@allure.link...` and `@allure.issue...` tags. The patterns turn a bare id into a URL."""
     parsed = [parse_tag(tag, issue_pattern, link_pattern) for tag in tags_of(scenario)]
     return [link for link in parsed if isinstance(link, Link)]
 
 
 def title_path_of(scenario: Any) -> list[str]:
-    """Where the scenario stands, for trees without labels."""
-    rule = rule_of(scenario)
-    return [system_of(str(scenario.filename)), scenario.feature.name, *([rule.name] if rule else [])]
+    """Return a scenario's path in the report's tree: its system, its feature and, if it has one, its rule."""
+    path = [system_of(str(scenario.filename)), scenario.feature.name]
+    if rule := rule_of(scenario):
+        path.append(rule.name)
+    return path
 
 
 def full_name_of(scenario: Any) -> str:
-    """A name that stays the same from run to run and is unique in the suite, for rows of an outline together."""
+    """Return a scenario's qualified name, which is stable across runs. All rows of an outline share it."""
     return " / ".join([*title_path_of(scenario), bare_name_of(scenario)])
 
 
 def history_id_of(scenario: Any) -> str:
-    """What joins the results of one scenario over several runs."""
+    """Return the id by which Allure and holdfast match a scenario's results across runs."""
     row = scenario._row
     cells = [f"{heading}={cell}" for heading, cell in zip(row.headings, row.cells, strict=True)] if row else []
     return str(md5(full_name_of(scenario), *cells, getattr(scenario, "history_suffix", "")))
@@ -145,22 +157,25 @@ def separate_duplicates(features: Iterable[Any]) -> None:
 
 
 def description_of(scenario: Any) -> str:
-    """Markdown: why this scenario, what was promised, then its rule and capability, in their authors' words."""
-    rule, known = rule_of(scenario), promises()
-    kept = [tag for tag in tags_of(scenario) if tag in known]
-    parts = [_paragraphs(scenario.description), *(f"**Promised ({one}):** {known[one].title}" for one in kept)]
+    """Return a scenario's description as Markdown, followed by its promises and the texts of its rule and feature."""
+    rule = rule_of(scenario)
+    catalogue = promises()
+    parts = [_join_lines(scenario.description)]
+    for tag in tags_of(scenario):
+        if tag in catalogue:
+            parts.append(f"**Promised ({tag}):** {catalogue[tag].title}")
     if rule is not None:
-        parts += [f"**Rule: {rule.name}**", _paragraphs(rule.description)]
-    parts += [f"**Capability: {scenario.feature.name}**", _paragraphs(scenario.feature.description)]
+        parts += [f"**Rule: {rule.name}**", _join_lines(rule.description)]
+    parts += [f"**Capability: {scenario.feature.name}**", _join_lines(scenario.feature.description)]
     return "\n\n".join(part for part in parts if part)
 
 
 def description_html(description: str) -> str:
-    """The same description for a page that shows more than text."""
+    """Convert a Markdown description to HTML. Only paragraphs and bold text are supported."""
     paragraphs = [html.escape(paragraph) for paragraph in description.split("\n\n")]
     bold = [_BOLD.sub(r"<b>\1</b>", paragraph) for paragraph in paragraphs]
     return "".join(f"<p>{paragraph}</p>" for paragraph in bold)
 
 
-def _paragraphs(lines: list[str] | None) -> str:
+def _join_lines(lines: list[str] | None) -> str:
     return "\n".join(str(line) for line in lines or ()).strip()

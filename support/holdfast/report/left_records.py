@@ -9,12 +9,12 @@ from pathlib import Path
 from holdfast.observer import leftovers
 from holdfast.report.attach import attach_json, read_attached
 
-_NAME = "Test data that was left"
+_ATTACHMENT_NAME = "Test data that was left"
 
 
 def attach_left_record(namespace: str, record: leftovers.Record) -> None:
-    """Add what a scenario has not removed to its result."""
-    attach_json(_NAME, {"namespace": namespace, "record": asdict(record)})
+    """Attach a record of test data that the running scenario has not removed."""
+    attach_json(_ATTACHMENT_NAME, {"namespace": namespace, "record": asdict(record)})
 
 
 def read_left_notices(results: Path) -> list[str]:
@@ -22,7 +22,7 @@ def read_left_notices(results: Path) -> list[str]:
     by_namespace: dict[str, set[leftovers.Record]] = {}
     for file in results.glob("*-result.json"):
         result = json.loads(file.read_text(encoding="utf-8"))
-        for attached in read_attached(result, results, _NAME):
+        for attached in read_attached(result, results, _ATTACHMENT_NAME):
             by_namespace.setdefault(attached["namespace"], set()).add(leftovers.Record(**attached["record"]))
     notices = []
     for namespace, records in sorted(by_namespace.items()):

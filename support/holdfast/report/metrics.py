@@ -11,8 +11,8 @@ from pathlib import Path
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.report.verdict import last_told, result_of
 
-_NAME = "How long answers took"
-_USE = "use.json"  # beside the results of a run
+_ATTACHMENT_NAME = "How long answers took"
+_USAGE_FILE = "use.json"  # beside the results of a run
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,86 +23,99 @@ class Answers:
     """
 
     who: str  # the kind of traffic, such as "looks at pages"
-    when: str  # what was done to their system meanwhile
-    seconds: float  # duration of the traffic
-    failed: int  # requests that were not answered well
-    took: Mapping[int, int]  # milliseconds -> answers
+    when: str  # the phase, such as before or after a fault
+    seconds: float  # the duration of the traffic
+    failed: int  # the number of failed requests
+    took: Mapping[int, int]  # the number of successful requests, by latency in milliseconds
 
     @classmethod
-    def of(cls, who: str, when: str, seconds: float, lengths: Iterable[float | None]) -> Answers:
-        """From the length of each answer in seconds, None for a request that was not answered well."""
-        found = Counter(None if one is None else round(one * 1000) for one in lengths)
-        return cls(who, when, seconds, found.pop(None, 0), {key: found[key] for key in found if key is not None})
+    def of(cls, traffic: str, phase: str, seconds: float, latencies: Iterable[float | None]) -> Answers:
+        """Build the histogram from each request's latency in seconds. None stands for a failed request."""
+        histogram: Counter[int] = Counter()
+        failed = 0
+        for latency in latencies:
+            if latency is None:
+                failed += 1
+            else:
+                histogram[round(latency * 1000)] += 1
+        return cls(traffic, phase, seconds, failed, dict(histogram))
 
     def attach(self) -> None:
-        attach_json(_NAME, asdict(self))
+        """Attach these latencies to the running step or scenario as JSON."""
+        attach_json(_ATTACHMENT_NAME, asdict(self))
 
     @property
     def served(self) -> int:
-        """Requests that were answered well."""
+        """The number of successful requests."""
         return sum(self.took.values())
 
     @property
     def average(self) -> float:
         """Mean latency in milliseconds; 0 when no request succeeded."""
-        return sum(length * number for length, number in self.took.items()) / max(1, self.served)
+        return sum(latency * count for latency, count in self.took.items()) / max(1, self.served)
 
     def within(self, percent: int) -> int:
-        """The latency percentile in milliseconds; 0 when no request succeeded."""
-        waiting = self.served * percent / 100
-        for length in sorted(self.took):
-            waiting -= self.took[length]
-            if waiting <= 0:
-                return length
+        """Return this latency percentile in milliseconds, or 0 if no request succeeded."""
+        remaining = self.served * percent / 100
+        for latency in sorted(self.took):
+            remaining -= self.took[latency]
+            if remaining <= 0:
+                return latency
         return 0
 
 
 @dataclass(frozen=True, slots=True)
 class Use:
-    """What one part of the system used, or all of it: on average, and at most."""
+    """The average and peak CPU and memory usage of one workload, or of the whole system."""
 
     part: str
     cores: float
     most_cores: float
-    memory: float  # bytes, as the next
-    most_memory: float
+    memory: float  # bytes
+    most_memory: float  # bytes
 
 
 @dataclass(frozen=True, slots=True)
 class Used:
-    """The use of processor and memory during a run, or why it was not measured."""
+    """The CPU and memory usage during a run. If it was not measured, `missing` has the reason."""
 
     parts: Sequence[Use] = ()
     samples: int = 0
     missing: str = ""
 
     def write(self, run_dir: Path) -> None:
-        (run_dir / _USE).write_text(json.dumps(asdict(self)), encoding="utf-8")
+        """Store the usage as JSON in the run's folder."""
+        (run_dir / _USAGE_FILE).write_text(json.dumps(asdict(self)), encoding="utf-8")
 
 
 def read_answers(results: Path) -> list[Answers]:
-    """The latencies of a run, merged by subject, traffic and phase, in the order of the run."""
-    found: dict[tuple[str, str, str], list[Answers]] = {}
-    for told in last_told(results):
-        for one in read_attached(told, results, _NAME):
-            key = (result_of(told).subject, one["who"], one["when"])
-            found.setdefault(key, []).append(Answers(**one))
-    several = len({subject for subject, _, _ in found}) > 1
-    return [
-        _together(f"{subject}: {who}" if several else who, when, same) for (subject, who, when), same in found.items()
-    ]
+    """Return the latencies of a run in run order, merged by target, kind of traffic and phase."""
+    groups: dict[tuple[str, str, str], list[Answers]] = {}
+    for raw_result in last_told(results):
+        for fields in read_attached(raw_result, results, _ATTACHMENT_NAME):
+            key = (result_of(raw_result).subject, fields["who"], fields["when"])
+            groups.setdefault(key, []).append(Answers(**fields))
+    has_several_targets = len({subject for subject, _, _ in groups}) > 1
+    merged = []
+    for (subject, traffic, phase), measurements in groups.items():
+        label = f"{subject}: {traffic}" if has_several_targets else traffic
+        merged.append(_merge_latencies(label, phase, measurements))
+    return merged
 
 
-def _together(who: str, when: str, answers: Sequence[Answers]) -> Answers:
-    took: Counter[int] = Counter()
-    for one in answers:
-        took.update({int(length): number for length, number in one.took.items()})  # JSON has names only
-    return Answers(who, when, sum(one.seconds for one in answers), sum(one.failed for one in answers), took)
+def _merge_latencies(traffic: str, phase: str, measurements: Sequence[Answers]) -> Answers:
+    """Add up the histograms, durations and failures of several measurements."""
+    histogram: Counter[int] = Counter()
+    for measurement in measurements:
+        histogram.update({int(latency): count for latency, count in measurement.took.items()})  # JSON keys are strings
+    seconds = sum(measurement.seconds for measurement in measurements)
+    failed = sum(measurement.failed for measurement in measurements)
+    return Answers(traffic, phase, seconds, failed, histogram)
 
 
 def read_use(run_dir: Path) -> Used:
-    """What the system used during a run."""
-    if not (run_dir / _USE).exists():
+    """Return the CPU and memory usage that is stored in a run's folder."""
+    if not (run_dir / _USAGE_FILE).exists():
         return Used(missing="only `holdfast test` measures it")
-    told = json.loads((run_dir / _USE).read_text(encoding="utf-8"))
-    return Used([Use(**one) for one in told.pop("parts")], **told)
+    document = json.loads((run_dir / _USAGE_FILE).read_text(encoding="utf-8"))
+    return Used([Use(**fields) for fields in document.pop("parts")], **document)

@@ -1,4 +1,4 @@
-"""One run as first page, summary, console and exports tell it. `read_run` is the one way from results to it."""
+"""The model of a run that the first page, the summary, the console and the exports share. `read_run` builds it."""
 
 from __future__ import annotations
 
@@ -16,40 +16,51 @@ from holdfast.report.inferences import Inference, read_inferences
 from holdfast.report.outages import Failure, failures_of, faults_of, when
 from holdfast.report.restores import RestoreFigure, restores_of
 from holdfast.report.subjects import Subject
-from holdfast.report.verdict import Judged, Result, RunVerdict, last_told, read_results, red_attempts, result_of, tally
+from holdfast.report.verdict import (
+    Judged,
+    Result,
+    RunVerdict,
+    last_told,
+    read_results,
+    red_attempts,
+    result_of,
+    tally,
+    verdict_label,
+)
 from holdfast.report.writes import Writes, writes_of
 from holdfast.verdicts.restore import span
 
-# "skipped": chosen, and left out for a reason. "not run": not chosen, or without a scenario.
+# "skipped": selected, but skipped for a reason. "not run": not selected, or no scenario exists.
+# These values appear in the exports. Use `verdict_label` to show one to a person.
 Verdict = Literal["broken", "not known", "kept", "kept in part", "skipped", "not run"]
 VERDICTS: Sequence[Verdict] = get_args(Verdict)
 OF_STATUS: Mapping[str, Verdict] = {"passed": "kept", "failed": "broken", "broken": "not known", "skipped": "skipped"}
 SIGNS: Mapping[Verdict, str] = dict(zip(VERDICTS, "✕?✓◐\u2013○", strict=True))
 _STOPPED = "A stop condition has stopped the run"
-_VERSIONS = ("holdfast", "Kubernetes")
+_VERSION_PROPERTIES = ("holdfast", "Kubernetes")
 
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """One scenario for one subject, as it last ended."""
+    """The last attempt of one scenario against one target, with its measurements."""
 
     result: Result
-    fault: str = ""  # what it breaks on purpose, in its own words; empty for a harmless or skipped one
-    outages: Sequence[Failure] = ()  # valid measurements only; of each fault the worst way in first
-    writes: Writes | None = None  # None: not read back, or not recorded
-    red_before: Sequence[Result] = ()  # its earlier attempts in this run, as with `--failed`
+    fault: str = ""  # the injected fault as the steps describe it; empty if there is none or the scenario was skipped
+    outages: Sequence[Failure] = ()  # valid measurements only; for each fault, the worst endpoint comes first
+    writes: Writes | None = None  # None if the writes were not read back, or not recorded
+    red_before: Sequence[Result] = ()  # earlier attempts in this run that did not pass, as with `--failed`
     restores: Sequence[RestoreFigure] = ()
     inferences: Sequence[Inference] = ()
 
     @property
     def verdict(self) -> Verdict:
-        """Of the scenario as a whole; it may have kept one of its promises and broken another."""
+        """The verdict of the whole scenario. Its individual promises may have different verdicts."""
         return OF_STATUS.get(self.result.status, "not known")
 
 
 @dataclass(frozen=True, slots=True)
 class Promised:
-    """One promise for one subject."""
+    """One promise from the catalogue, with its results for one target."""
 
     promise: Promise  # id, title, capability, limit; a user's own scenario has its file:line as the id
     subject: Subject
@@ -61,20 +72,23 @@ class Promised:
 
     @property
     def why(self) -> str:
-        """Why it is not kept; empty when it is."""
+        """The reason why the promise is not kept, or "" if it is."""
         return self.judged.why
 
     @property
     def agreed(self) -> str:
-        """The limits that the profile has changed, in words."""
-        return next((words for one in self.judged.results if (words := one.agreed.get(self.promise.id))), "")
+        """A description of the limits that the profile overrides for this promise, or "" if there are none."""
+        for result in self.judged.results:
+            if limits := result.agreed.get(self.promise.id):
+                return limits
+        return ""
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """Everything in it is read from results, which were redacted when they were written. Nothing is escaped."""
+    """A run as read from its results. Its texts have secrets masked, but are not escaped for HTML or Markdown."""
 
-    verdict: RunVerdict  # `green`, `lines()`, and `around`: the red results that belong to no promise
+    verdict: RunVerdict
     subjects: Mapping[str, Subject]  # by id, which is `Result.subject`
     promises: Sequence[Promised]
     checks: Sequence[Check]  # in the order of the run, skipped ones too
@@ -82,59 +96,76 @@ class Run:
     versions: Mapping[str, str] = field(default_factory=dict)  # of "holdfast" and "Kubernetes", where recorded
     id: str = ""
     context: str = ""  # of the kubeconfig
-    command: str = ""  # of a whole run here; empty where it is not recorded
+    command: str = ""  # runs all scenarios against this platform; empty if it was not recorded
 
     @property
     def started(self) -> datetime | None:
-        """None without results, as `ended`."""
-        return _moment(min((one.start or one.stop for one in self._results), default=0))
+        """When the first scenario started, or None if there are no results."""
+        return _to_datetime(min((result.start or result.stop for result in self._all_results), default=0))
 
     @property
     def ended(self) -> datetime | None:
-        return _moment(max((one.stop for one in self._results), default=0))
+        """When the last scenario ended, or None if there are no results."""
+        return _to_datetime(max((result.stop for result in self._all_results), default=0))
 
     @property
-    def _results(self) -> list[Result]:
-        return [*(one.result for one in self.checks), *self.verdict.around]
+    def _all_results(self) -> list[Result]:
+        """The results of all scenarios, and of the errors outside them."""
+        return [*(check.result for check in self.checks), *self.verdict.around]
 
     @property
     def outages(self) -> list[Failure]:
-        """Each has `what` was broken, its `result`, its `verdict`, and in `outage` the bounds and the limit."""
-        return [outage for one in self.checks for outage in one.outages]
+        """The measured outages of all scenarios, each with its fault, bounds, limit and verdict."""
+        outages: list[Failure] = []
+        for check in self.checks:
+            outages.extend(check.outages)
+        return outages
 
     @property
     def skipped(self) -> list[Result]:
-        """The chosen scenarios that were left out; `first_line` says why."""
-        return [one.result for one in self.checks if one.verdict == "skipped"]
+        """The results of the scenarios that were selected but skipped. Their `first_line` has the reason."""
+        return [check.result for check in self.checks if check.verdict == "skipped"]
 
     def counts(self, subject: str | None = None) -> dict[Verdict, int]:
-        """How many promises have each verdict, of one subject by its id or of all."""
-        found = Counter(one.verdict for one in self.promises if subject in (None, one.subject.id))
-        return {verdict: found[verdict] for verdict in VERDICTS}
+        """Return the number of promises with each verdict, for the target with this id or for all targets."""
+        counts = Counter(promised.verdict for promised in self.promises if subject in (None, promised.subject.id))
+        return {verdict: counts[verdict] for verdict in VERDICTS}
 
     def uncounted(self, subject: str) -> str:
-        """In words, the checks that could not be judged and are in no count, because their promise is broken."""
-        own = [one for one in self.promises if one.subject.id == subject and one.verdict == "broken"]
-        number = len({id(red) for one in own for red in one.judged.results if red.status == "broken"})
-        return f"{number} {'check' if number == 1 else 'checks'} of what is broken could not be judged" * bool(number)
+        """Return a note that counts a target's inconclusive checks of broken promises, or "" if there are none.
+
+        The counts by verdict hide these checks, because their promises count as broken.
+        """
+        inconclusive: set[int] = set()
+        for promised in self.promises:
+            if promised.subject.id == subject and promised.verdict == "broken":
+                inconclusive.update(id(result) for result in promised.judged.results if result.status == "broken")
+        if not inconclusive:
+            return ""
+        if len(inconclusive) == 1:
+            return "1 check of a broken promise is inconclusive"
+        return f"{len(inconclusive)} checks of broken promises are inconclusive"
 
     @property
     def repeated(self) -> str:
-        """A sentence if checks were red before their last attempt, so that nobody takes the run for one moment."""
-        again = [one for one in self.checks if one.red_before]
-        if not again or not self.ended:
+        """A notice that failed checks were rerun, so that the results date from different times. Empty if none was."""
+        rerun = [check for check in self.checks if check.red_before]
+        if not rerun or not self.ended:
             return ""
-        checks = "1 check was" if len(again) == 1 else f"{len(again)} checks were"
-        rest = " The others were not run again." if len(again) < len(self.verdict.checks) else ""
+        checks = "1 check was" if len(rerun) == 1 else f"{len(rerun)} checks were"
+        rest = " The others were not run again." if len(rerun) < len(self.verdict.checks) else ""
         return f"{checks} red in an earlier attempt and run again, last on {when(self.ended)}.{rest}"
 
     def faults_behind(self, results: Sequence[Result]) -> list[str]:
-        """Of those that are broken: one that could not be judged may have ended before its fault."""
-        uuids = {one.uuid for one in results if one.status == "failed"}
-        return list(dict.fromkeys(one.fault for one in self.checks if one.fault and one.result.uuid in uuids))
+        """Return the descriptions of the faults that broke a promise in these results.
+
+        Inconclusive results are ignored, because they may have ended before their fault was injected.
+        """
+        uuids = {result.uuid for result in results if result.status == "failed"}
+        return list(dict.fromkeys(check.fault for check in self.checks if check.fault and check.result.uuid in uuids))
 
     def name_of(self, result: Result) -> str:
-        """The plain name of its subject; empty for trouble of the run as a whole."""
+        """Return the display name of a result's target, or "" for an error of the whole run."""
         return self.subjects[result.subject].name if result.subject in self.subjects else ""
 
 
@@ -147,59 +178,81 @@ def promise_verdict(judged: Judged) -> Verdict:
 
 
 def headline(verdict: RunVerdict) -> str:
-    """The whole run in one sentence."""
+    """Return one sentence that sums up the run, such as "2 promises are broken"."""
     for state in ("broken", "not known"):
-        if bad := [one.standing for one in verdict.judged if one.state == state]:
-            return f"{_STOPPED}; {tally(bad)}" if verdict.stops else tally(bad)
+        if standings := [judged.standing for judged in verdict.judged if judged.state == state]:
+            return f"{_STOPPED}; {tally(standings)}" if verdict.stops else tally(standings)
     if verdict.around:
         return _STOPPED if verdict.stops else "No promise is broken, but something else went wrong"
     if not verdict.checked:
         return "No promise was checked"
-    if rest := len(verdict.judged) - verdict.count("kept"):
-        return f"Every check is green, but {rest} {'promise is' if rest == 1 else 'promises are'} not fully checked"
+    if unchecked := len(verdict.judged) - verdict.count("kept"):
+        promises_are = "promise is" if unchecked == 1 else "promises are"
+        return f"Every check is green, but {unchecked} {promises_are} not fully checked"
     return "Every promise is kept" if is_whole(verdict) else "Every check is green"
 
 
 def is_whole(verdict: RunVerdict) -> bool:
-    """Whether every promise is known to be kept. A user's own scenarios that were not chosen are in no result."""
-    return verdict.green and verdict.count("kept") == len(verdict.judged) and not any(one.own for one in verdict.checks)
+    """Return whether every promise is known to be kept.
+
+    That is never so if user-written scenarios ran, because others may have been deselected without leaving a result.
+    """
+    return (
+        verdict.green
+        and verdict.count("kept") == len(verdict.judged)
+        and not any(result.own for result in verdict.checks)
+    )
 
 
 def lost_of(writes: Writes) -> str:
-    """In words."""
-    return f"{f'{writes.lost:,}' if writes.lost else 'none'} of {writes.confirmed:,} lost"
+    """Describe how many confirmed writes were lost, such as "3 of 1,200 lost"."""
+    lost = f"{writes.lost:,}" if writes.lost else "none"
+    return f"{lost} of {writes.confirmed:,} lost"
+
+
+def verdict_with_symbol(verdict: Verdict) -> str:
+    """Return a verdict for a table cell, such as "✓ kept" or "? inconclusive"."""
+    return f"{SIGNS[verdict]} {verdict_label(verdict)}"
 
 
 def restore_rows(run: Run) -> list[Sequence[str]]:
-    """Of each figure of a restore drill: whose and which it is, its bounds, its limit, and what those say."""
-    return [
-        (
-            f"{run.name_of(check.result)}: {one.title}",
-            "; ".join(filter(None, (one.value, one.remark))),
-            span(one.promised),
-            f"{SIGNS[one.verdict]} {one.verdict}",
-        )
-        for check in run.checks
-        for one in check.restores
-    ]
+    """Return a table row for each measurement of a backup restore: its title, value, limit and verdict."""
+    rows: list[Sequence[str]] = []
+    for check in run.checks:
+        for restore in check.restores:
+            title = f"{run.name_of(check.result)}: {restore.title}"
+            value = "; ".join(filter(None, (restore.value, restore.remark)))
+            rows.append((title, value, span(restore.promised), verdict_with_symbol(restore.verdict)))
+    return rows
 
 
 def read_run(results: Path, verdict: RunVerdict) -> Run:
-    """The run whose results lie in this folder. `verdict`: what `judge` makes of them."""
-    checks, before = [], red_attempts(results)
-    for told in last_told(results):
-        result = result_of(told)
-        seen = faults_of(told), failures_of(told, results), writes_of(told, results)
-        red_before = before.get(result.history, ())
-        checks.append(Check(result, *seen, red_before, restores_of(told, results), read_inferences(told, results)))
+    """Build the `Run` from a results folder. `verdict` is what `judge` has returned for the same results."""
+    failed_attempts = red_attempts(results)
+    checks = []
+    for raw_result in last_told(results):
+        result = result_of(raw_result)
+        check = Check(
+            result,
+            fault=faults_of(raw_result),
+            outages=failures_of(raw_result, results),
+            writes=writes_of(raw_result, results),
+            red_before=failed_attempts.get(result.history, ()),
+            restores=restores_of(raw_result, results),
+            inferences=read_inferences(raw_result, results),
+        )
+        checks.append(check)
     run = run_of(verdict, checks, read_environment(results), promises_in(results))
     return replace(run, caveats=read_caveats(results))
 
 
 def promises_in(results: Path) -> dict[str, Promise]:
-    """The catalogue, and each of a user's own scenarios in these results as a promise."""
-    own = {one.own: Promise(one.own, one.name, one.feature) for one in read_results(results) if one.own}
-    return own | dict(promises())
+    """Return the catalogue's promises by id, plus one for each user-written scenario in this results folder."""
+    user_promises = {}
+    for result in read_results(results):
+        if result.own:
+            user_promises[result.own] = Promise(result.own, result.name, result.feature)
+    return user_promises | dict(promises())
 
 
 def run_of(
@@ -208,28 +261,39 @@ def run_of(
     environment: Mapping[str, str],
     catalogue: Mapping[str, Promise] | None = None,
 ) -> Run:
-    """A run from its parts."""
-    counted = {_key(result) for one in verdict.judged for result in one.results}
-    subjects = {
-        key: replace(one, images=environment.get(IMAGES + key, "").replace(",", " ").split())
-        for key, one in verdict.named.items()
-    }
-    known = promises() if catalogue is None else catalogue
+    """Assemble a `Run` from its verdict, its scenarios and its environment properties.
+
+    A scenario is included only if it counts for a promise or has measured an outage.
+    """
+    if catalogue is None:
+        catalogue = promises()
+    subjects = {}
+    for subject_id, subject in verdict.named.items():
+        images = environment.get(IMAGES + subject_id, "").replace(",", " ").split()
+        subjects[subject_id] = replace(subject, images=images)
+    promised = []
+    counted: set[tuple[str, str, str]] = set()
+    for judged in verdict.judged:
+        promise = catalogue.get(judged.id) or Promise(judged.id, judged.id)
+        promised.append(Promised(promise, subjects[judged.subject], judged))
+        counted.update(_result_key(result) for result in judged.results)
     return Run(
         verdict,
         subjects,
-        [Promised(known.get(one.id) or Promise(one.id, one.id), subjects[one.subject], one) for one in verdict.judged],
-        [one for one in checks if _key(one.result) in counted or one.outages],
-        versions={name: environment[name] for name in _VERSIONS if name in environment},
+        promised,
+        [check for check in checks if _result_key(check.result) in counted or check.outages],
+        versions={name: environment[name] for name in _VERSION_PROPERTIES if name in environment},
         id=environment.get("run", ""),
-        context=environment.get("context", "").partition(", because ")[0],
+        context=environment.get("context", "").partition(", because ")[0],  # runner/lifecycle.py appends the reason
         command=environment.get(COMMAND, ""),
     )
 
 
-def _key(result: Result) -> tuple[str, str, str]:
+def _result_key(result: Result) -> tuple[str, str, str]:
+    """Return a key that identifies a scenario's result, even after it has been split by promise."""
     return result.uuid, result.name, result.subject
 
 
-def _moment(milliseconds: int) -> datetime | None:
+def _to_datetime(milliseconds: int) -> datetime | None:
+    """Convert milliseconds since 1970 to a UTC datetime. Return None for 0, which means "not recorded"."""
     return datetime.fromtimestamp(milliseconds / 1000, UTC) if milliseconds else None

@@ -16,204 +16,266 @@ from holdfast.report.verdict import Result, last_told, promises_of_step, result_
 from holdfast.verdicts.downtime import in_words
 
 OUTAGE = "Outage"  # the label of an outage's line on the console
-_NAME = "How long customers waited"
-_OBSERVED = "When nobody was served"
-_OBSERVED_ONCE = "When customers were not served"  # in results of 16cc32e4, where it repeats the judged outage
+# Attachment names. Stored results are read by them.
+_JUDGED_ATTACHMENT = "How long customers waited"
+_OBSERVED_ATTACHMENT = "When nobody was served"
+_LEGACY_OBSERVED_ATTACHMENT = (
+    "When customers were not served"  # written by release 16cc32e4; it repeats the judged outage
+)
 
 
 @dataclass(frozen=True, slots=True)
 class PublishedOutage:
-    """The downtime after one fault on one way in, in seconds."""
+    """The downtime after one fault on one endpoint, in seconds. The field names are stored in results."""
 
-    who: str  # the kind of traffic or its way in, such as "writes"
-    least: float  # lower bound
-    most: float | None  # upper bound; None: no recovery was observed
-    promised: float | None  # None: no step has judged its length
-    tried: int  # attempts after the fault
-    risk: str = ""  # settings that allow more than was promised
-    after: str = ""  # the moment from which it counts, such as "the cache was back"; empty: from the fault
-    one_of_several: bool = False  # whether other ways in were measured beside it
-    another: bool = False  # whether it is a further outage beside the longest
-    in_a_row: int = 0  # successes after the last failure
-    held: float = 0.0  # seconds over which they came
-    lost: int = 0  # writes that count into it although they were confirmed
-    failed: int | None = None  # requests since the fault; None: not recorded
-    successes_between: int = 0  # between its first failure and its last
+    who: str  # the kind of traffic or its endpoint, such as "writes"
+    least: float  # the lower bound
+    most: float | None  # the upper bound; None if no recovery was observed
+    promised: float | None  # the limit; None if no step has checked the duration
+    tried: int  # the number of requests after the fault
+    risk: str = ""  # describes settings that allow a longer outage than the limit
+    after: str = ""  # the event from which it is measured, such as "the cache was back"; empty for the fault
+    one_of_several: bool = False  # whether other endpoints were measured too
+    another: bool = False  # whether this is an additional outage, apart from the longest
+    in_a_row: int = 0  # the number of successes after the last failure
+    held: float = 0.0  # the seconds that those successes span
+    lost: int = 0  # writes that were confirmed but lost, and so count as failures
+    failed: int | None = None  # the number of failed requests since the fault; None if it was not recorded
+    successes_between: int = 0  # between the first failure and the last
     intermittent_s: float = 0.0  # the length of a longer outage, with some successes, around the judged gap
 
     @property
     def is_pause(self) -> bool:
-        """Whether no request failed: the figure is then only the longest time between two answers."""
+        """Whether no request failed, so that the measurement is only the longest gap between two responses."""
         return self.failed == 0 and not (self.least or self.lost) and self.most is not None
 
     def attach(self) -> None:
-        attach_json(_NAME, asdict(self))
+        """Attach this outage to the running step as JSON."""
+        attach_json(_JUDGED_ATTACHMENT, asdict(self))
 
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """What was broken, in the words of the scenario, and what that cost."""
+    """An injected fault, as the scenario's steps describe it, and one outage that it caused."""
 
     what: str
     result: Result
     outage: PublishedOutage
-    promise: str = ""  # that of the step which has judged it, where a scenario serves several
+    promise: str = ""  # the promise of the step that checked the outage, if the scenario tests several
 
     @property
     def named(self) -> str:
-        """With the way in, where there are several."""
+        """The description of the fault, followed by the endpoint if several were measured."""
         return f"{self.what}: {self.outage.who}" if self.outage.one_of_several else self.what
 
     @property
     def verdict(self) -> Literal["kept", "broken", "not known"] | None:
-        """What its bounds say against its limit; None without a limit."""
+        """The verdict from comparing the outage's bounds with its limit, or None if it has no limit."""
         return verdict_of_bounds(self.outage)
 
     @property
     def fault(self) -> str:
-        """`what`, without saying which of its outages this is."""
-        return self.what.removesuffix(_which(self.outage))
+        """The description of the fault, without a suffix such as "(another outage)"."""
+        return self.what.removesuffix(_outage_suffix(self.outage))
 
     @property
     def remarks(self) -> list[str]:
-        """What counts into the figure, and on what a green result rests."""
-        seen = self.outage
-        found = [f"counting {seen.lost} confirmed and then lost"] if seen.lost else []
-        if seen.successes_between:
-            found.append(f"{seen.successes_between} succeeded in between")
-        if seen.intermittent_s:
-            found.append(f"requests failed on and off for at least {seen.intermittent_s:.2f} s")
-        if seen.in_a_row and self.result.status == "passed":
-            found.append(f"the last {seen.in_a_row} requests succeeded in a row, over {seen.held:.0f} s")
-        return found
+        """Notes on the measurement: lost writes, intermittent failures and, for a pass, the evidence of recovery."""
+        outage = self.outage
+        remarks = [f"counting {outage.lost} confirmed and then lost"] if outage.lost else []
+        if outage.successes_between:
+            remarks.append(f"{outage.successes_between} succeeded in between")
+        if outage.intermittent_s:
+            remarks.append(f"requests failed on and off for at least {outage.intermittent_s:.2f} s")
+        if outage.in_a_row and self.result.status == "passed":
+            remarks.append(f"the last {outage.in_a_row} requests succeeded in a row, over {outage.held:.0f} s")
+        return remarks
 
 
 def attach_observed(outages: Sequence[PublishedOutage]) -> None:
-    """Attaches the outages that no step has attached to the running scenario."""
+    """Attach outages that were observed, but that no step has reported, to the running scenario."""
     if outages:
-        attach_json(_OBSERVED, [asdict(one) for one in outages])
+        attach_json(_OBSERVED_ATTACHMENT, [asdict(outage) for outage in outages])
 
 
 def read_failures(results: Path) -> list[Failure]:
-    """Every failure of a run, in the order of the run."""
-    return [one for told in last_told(results) for one in failures_of(told, results)]
+    """Return every measured outage in a results folder with its fault, in run order."""
+    failures = []
+    for raw_result in last_told(results):
+        failures += failures_of(raw_result, results)
+    return failures
 
 
-def failures_of(told: Mapping[str, Any], results: Path) -> list[Failure]:
-    """Those of one result, the worst way first. One that a stop condition has cut short says nothing."""
-    result = result_of(told)
+def failures_of(raw_result: Mapping[str, Any], results: Path) -> list[Failure]:
+    """Return the validly measured outages of one Allure result with their faults, the worst endpoint first.
+
+    A scenario that a stop condition has cut short has none.
+    """
+    result = result_of(raw_result)
     if result.explanation.stop:
         return []
     judged: list[tuple[str, PublishedOutage]] = []
-    words, owners = str(told["name"]), dict[PublishedOutage, str]()
-    for step, done in _steps(told):
-        words = done or words
-        own = [PublishedOutage(**one) for one in read_attached(step, results, _NAME)]
-        if step.get("status") != "broken" or any(map(_is_undecided, own)):  # any other doubt is about the figure itself
-            judged += [(words, one) for one in own]
-            owners |= {one: promise for one in own for promise in promises_of_step(step)}
-    # Only a judging step checks its measurement: where anything is unknown, the other figures may be invalid.
-    unknown = "broken" in (result.status, *(step.get("status") for step in told.get("steps", ())))
-    observed = [] if unknown else [(words, one) for one in _observed(told, results, [one for _, one in judged])]
+    promise_by_outage: dict[PublishedOutage, str] = {}
+    fault = str(raw_result["name"])
+    for step, latest_fault in _steps_with_faults(raw_result):
+        fault = latest_fault or fault
+        outages = [PublishedOutage(**fields) for fields in read_attached(step, results, _JUDGED_ATTACHMENT)]
+        if step.get("status") == "broken" and not any(map(_is_limit_within_bounds, outages)):
+            continue  # the step is inconclusive because the measurement itself is in doubt
+        for outage in outages:
+            judged.append((fault, outage))
+            for promise in promises_of_step(step):
+                promise_by_outage[outage] = promise
+
+    reported = _without_duplicates(judged)
+    # Only steps validate their measurements. If anything is inconclusive, the other outages may be invalid.
+    step_statuses = [step.get("status") for step in raw_result.get("steps", ())]
+    if "broken" not in (result.status, *step_statuses):
+        judged_outages = [outage for _, outage in judged]
+        reported += [(fault, outage) for outage in _read_observed_outages(raw_result, results, judged_outages)]
     return [
-        Failure(words + _which(one), result, one, owners.get(one, "")) for words, one in (*_once(judged), *observed)
+        Failure(description + _outage_suffix(outage), result, outage, promise_by_outage.get(outage, ""))
+        for description, outage in reported
     ]
 
 
-def faults_of(told: Mapping[str, Any]) -> str:
-    """What a scenario breaks on purpose, in its own words; empty for a harmless or skipped one."""
-    result = result_of(told)
+def faults_of(raw_result: Mapping[str, Any]) -> str:
+    """Describe a scenario's faults with the text of its When steps. Return "" if it is skipped or not disruptive."""
+    result = result_of(raw_result)
     if not result.harmful or result.status == "skipped":
         return ""
-    run = [(step, words) for step, words in _steps(told) if words]
-    done = [words for step, words in run if _is_then(step)] or [words for _, words in run[-1:]]
-    # One that ended before its fault is known by the fault that it was to inject.
-    names = (str(step["name"]) for step in told.get("steps", ()))
-    planned = next((name.removeprefix("When ") for name in names if name.startswith("When ")), result.name)
-    return ", then ".join(dict.fromkeys(done)) or planned
+    steps = [(step, fault) for step, fault in _steps_with_faults(raw_result) if fault]
+    if checked_faults := [fault for step, fault in steps if _is_then_step(step)]:
+        return ", then ".join(dict.fromkeys(checked_faults))
+    if steps:
+        _, last_fault = steps[-1]
+        return last_fault
+    # The scenario ended before its fault, so name the fault that it would have injected.
+    names = (str(step["name"]) for step in raw_result.get("steps", ()))
+    return next((name.removeprefix("When ") for name in names if name.startswith("When ")), result.name)
 
 
-def _is_then(step: Mapping[str, Any]) -> bool:
+def _is_then_step(step: Mapping[str, Any]) -> bool:
     return str(step["name"]).startswith("Then ")
 
 
-def _steps(told: Mapping[str, Any]) -> Iterator[tuple[Mapping[str, Any], str]]:
-    """Each step that was run, with the last `When` so far and its `And`s."""
-    keyword, what = "", list[str]()
-    for step in (one for one in told.get("steps", ()) if one.get("status") != "skipped"):
-        word, _, sentence = str(step["name"]).partition(" ")
-        keyword = keyword if word in ("And", "But") else word
+def _steps_with_faults(raw_result: Mapping[str, Any]) -> Iterator[tuple[Mapping[str, Any], str]]:
+    """Yield each step that was run, with the text of the latest When step and its And steps ("" before the first)."""
+    step_type = ""
+    faults: list[str] = []
+    for step in raw_result.get("steps", ()):
+        if step.get("status") == "skipped":
+            continue
+        keyword, _, text = str(step["name"]).partition(" ")
+        if keyword not in ("And", "But"):
+            step_type = keyword
         if keyword == "When":
-            sentence = re.sub("^this ", "a ", sentence)  # which one is told by a step that is not shown
-            what = [sentence] if word == "When" else [*what, sentence]
-        yield step, ", then ".join(what)
+            faults = []
+        if step_type == "When":
+            faults.append(re.sub("^this ", "a ", text))  # "this" refers to a step that the reader does not see
+        yield step, ", then ".join(faults)
 
 
-def verdict_of_bounds(seen: PublishedOutage) -> Literal["kept", "broken", "not known"] | None:
-    """None without a limit."""
-    if seen.promised is None:
+def verdict_of_bounds(outage: PublishedOutage) -> Literal["kept", "broken", "not known"] | None:
+    """Compare an outage's bounds with its limit. Return None if it has no limit."""
+    if outage.promised is None:
         return None
-    return "broken" if seen.least > seen.promised else "not known" if _is_undecided(seen) else "kept"
+    if outage.least > outage.promised:
+        return "broken"
+    return "not known" if _is_limit_within_bounds(outage) else "kept"
 
 
-def _is_undecided(seen: PublishedOutage) -> bool:
-    """Whether its limit lies between its bounds."""
-    return seen.promised is not None and seen.least <= seen.promised < (inf if seen.most is None else seen.most)
+def _is_limit_within_bounds(outage: PublishedOutage) -> bool:
+    """Return whether the limit lies between the outage's lower and upper bound, which makes it inconclusive."""
+    upper = inf if outage.most is None else outage.most
+    return outage.promised is not None and outage.least <= outage.promised < upper
 
 
-def _which(seen: PublishedOutage) -> str:
-    return " (another outage)" if seen.another else f" (after {seen.after})" if seen.after else ""
+def _outage_suffix(outage: PublishedOutage) -> str:
+    """Return the suffix that distinguishes several outages of one fault, or "" for the main one.
+
+    It is part of history keys and metric labels, so its wording must not change.
+    """
+    if outage.another:
+        return " (another outage)"
+    return f" (after {outage.after})" if outage.after else ""
 
 
-def _once(judged: Sequence[tuple[str, PublishedOutage]]) -> list[tuple[str, PublishedOutage]]:
-    """A step that counts from a later moment also tells the whole outage, which another step may have judged."""
-    whole = {(words, one.who) for words, one in judged if one.promised is not None and not one.after}
-    return [
-        pair for pair in dict.fromkeys(judged) if pair[1].promised is not None or (pair[0], pair[1].who) not in whole
-    ]
+def _without_duplicates(judged: Sequence[tuple[str, PublishedOutage]]) -> list[tuple[str, PublishedOutage]]:
+    """Remove repeated (fault, outage) pairs, preferring an outage with a limit to the same one without.
+
+    A step that measures from a later event also reports the full outage, which another step may have checked.
+    """
+    checked_in_full = {
+        (fault, outage.who) for fault, outage in judged if outage.promised is not None and not outage.after
+    }
+    unique = []
+    for fault, outage in dict.fromkeys(judged):
+        if outage.promised is not None or (fault, outage.who) not in checked_in_full:
+            unique.append((fault, outage))
+    return unique
 
 
-def _observed(told: Mapping[str, Any], results: Path, judged: Sequence[PublishedOutage]) -> Iterator[PublishedOutage]:
-    yield from (PublishedOutage(**one) for some in read_attached(told, results, _OBSERVED) for one in some)
-    old = [PublishedOutage(**one) for some in read_attached(told, results, _OBSERVED_ONCE) for one in some]
-    if old and not any(one.most is None or one.most >= old[0].least for one in judged if not one.after):
-        yield old[0]
-    yield from (replace(one, another=True) for one in old[1:])
+def _read_observed_outages(
+    raw_result: Mapping[str, Any], results: Path, judged: Sequence[PublishedOutage]
+) -> Iterator[PublishedOutage]:
+    """Yield the outages that were observed during a scenario in addition to those that its steps have `judged`."""
+    for attached in read_attached(raw_result, results, _OBSERVED_ATTACHMENT):
+        for fields in attached:
+            yield PublishedOutage(**fields)
+
+    legacy: list[PublishedOutage] = []
+    for attached in read_attached(raw_result, results, _LEGACY_OBSERVED_ATTACHMENT):
+        legacy.extend(PublishedOutage(**fields) for fields in attached)
+    if not legacy:
+        return
+    longest, *others = legacy
+    was_judged = any(outage.most is None or outage.most >= longest.least for outage in judged if not outage.after)
+    if not was_judged:
+        yield longest
+    for outage in others:
+        yield replace(outage, another=True)
 
 
-def length_of(seen: PublishedOutage) -> str:
-    """How long customers were away, in words."""
-    return in_words(seen.least, seen.most)
+def length_of(outage: PublishedOutage) -> str:
+    """Format an outage's duration, such as "3.10 to 3.25 s"."""
+    return in_words(outage.least, outage.most)
 
 
-def figure_of(seen: PublishedOutage, before_length: str = "") -> str:
-    """The same with what a length alone hides: that no request failed, or, where no limit judges it, how many did."""
-    if seen.is_pause:
-        return f"no request failed, with {length_of(seen)} between two answers"
-    if seen.failed == 0 and seen.promised is None and seen.most is not None and not seen.lost:
-        return f"no request failed, but answers hung for {length_of(seen)}"
-    if seen.failed and seen.promised is None:
-        manner = "on and off" if seen.successes_between else "away"
-        return f"{seen.failed} {'request' if seen.failed == 1 else 'requests'} failed, {manner} for {length_of(seen)}"
-    if seen.successes_between:
-        return f"requests failed on and off for {length_of(seen)}"
-    return before_length + length_of(seen)
+def figure_of(outage: PublishedOutage, duration_prefix: str = "") -> str:
+    """Describe an outage: its duration, and whether requests failed intermittently or not at all.
+
+    For an outage without a limit, this also counts the failed requests. `duration_prefix` is used only if there is
+    nothing to report but the duration.
+    """
+    duration = length_of(outage)
+    if outage.is_pause:
+        return f"no request failed, with {duration} between two responses"
+    if outage.failed == 0 and outage.promised is None and outage.most is not None and not outage.lost:
+        return f"no request failed, but responses stalled for {duration}"
+    if outage.failed and outage.promised is None:
+        noun = "request" if outage.failed == 1 else "requests"
+        state = "on and off" if outage.successes_between else "down"
+        return f"{outage.failed} {noun} failed, {state} for {duration}"
+    if outage.successes_between:
+        return f"requests failed on and off for {duration}"
+    return duration_prefix + duration
 
 
-def promise_of(seen: PublishedOutage) -> str:
-    """How long they may be away, in words."""
-    return "not judged by its length" if seen.promised is None else f"promised {seen.promised:g} s"
+def promise_of(outage: PublishedOutage) -> str:
+    """Format an outage's limit, such as "promised 30 s"."""
+    return "no time limit" if outage.promised is None else f"promised {outage.promised:g} s"
 
 
 def when(moment: datetime) -> str:
-    """A moment of a run, in words."""
+    """Format a UTC time for display, such as "3 May 2026, 14:05 UTC"."""
     return f"{moment:%-d %B %Y, %H:%M} UTC"
 
 
 def line_of(failure: Failure) -> str:
     """Return the line that the console prints for an outage, below its scenario."""
     outage = failure.outage
-    downtime = f"{outage.who}{_which(outage)}: {figure_of(outage, 'away for ')}"
+    downtime = f"{outage.who}{_outage_suffix(outage)}: {figure_of(outage, 'down for ')}"
     if outage.promised is not None:
         downtime += f", promised {outage.promised:g} s"
     return labelled(OUTAGE, "; ".join([downtime, *failure.remarks]))

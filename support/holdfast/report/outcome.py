@@ -1,8 +1,8 @@
 """Maps a scenario's end to a report status and an explanation, consistently with behave's exit code.
 
-*Failed* is a broken promise: an AssertionError in a step, or one raised after the scenario by a check that always
-applies. *Broken* is everything else that makes behave fail: the promise could not be judged, or holdfast could not
-clean up. The first line of every message is for the owner, the next ones are for the engineer.
+Allure's status "failed" means a broken promise: an AssertionError in a step, or in a check that runs after every
+scenario. Its status "broken" covers everything else that makes behave fail: the result is inconclusive, or holdfast
+could not clean up. Both are called "red". A message's first line is for the product owner, the rest for an engineer.
 """
 
 from __future__ import annotations
@@ -39,19 +39,19 @@ from holdfast.report.redaction import redact
 
 PASSED, FAILED, BROKEN, SKIPPED = "passed", "failed", "broken", "skipped"
 
-NOT_JUDGED = "Not judged: something other than the promise broke first."
-STOPPED = "Not judged: the run was stopped before this was known."
+NOT_JUDGED = "Inconclusive: an error occurred before the promise could be checked."
+STOPPED = "Inconclusive: the run was stopped before this check had finished."
 NO_REASON = "Skipped without a reason."
-_MAX_CAUSES = 5  # lines of causes: with the owner's and the engineer's line they stay within the first ten
+_MAX_CAUSES = 5  # so that the causes stay within the first ten lines of a message
 _MAX_ATTACHMENTS = 3  # attachments that are named as the place to look
-_SILENT_CHECK = "A check failed without saying what it expected."
-# How behave begins the error of a hook; the class stays where it is not one of a sentence for the owner.
+_EMPTY_ASSERTION_MESSAGE = "A check failed without saying what it expected."
+# behave's prefix for a hook's error. It includes the class name only for errors whose message needs none.
 _HOOK_ERROR = re.compile(r"^HOOK-ERROR in [^:]+: (?:(?:Broken|Unknown|AssertionError|Refusal|CleanUpFailed): )?", re.M)
 # Errors whose text begins with a sentence for the owner.
 _ERRORS_WITH_HEADLINE = (AssertionError, Refusal, Unknown)
-# Errors of these packages come from the cluster or the machine below; named, not imported, because they load slowly.
+# Errors from these packages point to the cluster or the host. They are matched by name, because they import slowly.
 _PLATFORM_MODULES = ("holdfast.kube", "holdfast.clusters", "holdfast.programs", "holdfast_lab")
-_BEHAVE = str(Path(behave.__file__).parent)
+_BEHAVE_DIR = str(Path(behave.__file__).parent)
 
 
 @dataclass(frozen=True, init=False)
@@ -95,32 +95,32 @@ class Outcome:
 
 @dataclass
 class CleanUpErrors:
-    """What clean-ups raised since the last scenario began: behave itself keeps only that there was something."""
+    """Collects the errors that clean-up functions raise, because behave only records that one has failed."""
 
     errors: list[tuple[str, BaseException]] = field(default_factory=list)
 
     def add(self, name: str, error: BaseException) -> None:
-        """Notes that the clean-up function of that name raised."""
+        """Record that the clean-up function with this name has raised an error."""
         self.errors.append((name, error))
 
     def take(self) -> list[tuple[str, BaseException]]:
-        """All noted errors, which are forgotten with this."""
+        """Return the recorded (function name, error) pairs, and clear them."""
         taken, self.errors = self.errors, []
         return taken
 
 
 def is_self_explanatory(error: BaseException | None) -> bool:
-    """Whether it is one of holdfast's own errors, whose message is complete without a stack trace."""
+    """Return whether this is one of holdfast's own errors, whose message is complete without a stack trace."""
     if isinstance(error, CleanUpFailed):
         return is_self_explanatory(error.__cause__)
     return type(error).__module__.startswith("holdfast") and not isinstance(error, AssertionError)
 
 
 def describe_error(error: BaseException) -> Explanation:
-    """Return what the error says, preceded by its class unless it is an assertion or one of holdfast's own."""
+    """Return an error's redacted message, preceded by its class unless it is an assertion or one of holdfast's own."""
     text = redact(str(error)).strip()  # first, because parsing can separate the lines of a secret
     if not text:
-        return Explanation(_SILENT_CHECK if isinstance(error, AssertionError) else type(error).__name__)
+        return Explanation(_EMPTY_ASSERTION_MESSAGE if isinstance(error, AssertionError) else type(error).__name__)
     explanation = explanation_of(error)
     if text != str(error):  # such as hamcrest's messages, which begin and end with a line break
         explanation = replace(
@@ -141,73 +141,80 @@ def explain_error(error: BaseException) -> Explanation:
     if isinstance(error, KeyboardInterrupt):
         return Explanation(STOPPED)
     if is_self_explanatory(error):
-        return describe_error(error).prefixed("Not judged: ")
+        return describe_error(error).prefixed("Inconclusive: ")
     return describe_error(error).under(NOT_JUDGED)
 
 
 def tell_error(statement: Any) -> None:
-    """Puts the message in the place of the stack trace that behave prints; the trace of an error of ours below it."""
+    """Make behave print a readable message for a step's or scenario's error, and a stack trace only if it helps."""
     error = statement.exception
-    # A hook that refuses takes the place of what the step had raised, but behave keeps the trace of that.
-    erred = statement.status.name == "error" or (statement.status.name == "hook_error" and isinstance(error, Refusal))
-    if statement.type == "step" and erred and isinstance(error, Exception):
-        statement.error_message = f"{explain_error(error)}\n{trace_of(error, _traceback(statement))}".rstrip()
+    status = statement.status.name
+    # A `Refusal` from a hook replaces the step's own error, but behave keeps the stack trace of the step's error.
+    has_error = status == "error" or (status == "hook_error" and isinstance(error, Refusal))
+    if statement.type == "step" and has_error and isinstance(error, Exception):
+        statement.error_message = f"{explain_error(error)}\n{trace_of(error, _stored_traceback(statement))}".rstrip()
     if error is not None and (isinstance(error, Broken) or is_self_explanatory(error)):
         statement.exc_traceback = None  # JUnit would show it
 
 
-def trace_of(error: BaseException | None, where: TracebackType | None = None) -> str:
-    """The whole stack trace, with the errors that led to this one, without the lines of behave itself.
+def trace_of(error: BaseException | None, error_traceback: TracebackType | None = None) -> str:
+    """Format an error's stack trace, including chained errors but without behave's own frames.
 
-    Empty for an error whose message is complete without it, such as a broken promise.
+    Return "" for an error whose message is complete without it, such as a broken promise.
     """
     if error is None or isinstance(error, Broken) or is_self_explanatory(error):
         return ""
-    told = traceback.TracebackException(type(error), error, where or error.__traceback__)
-    chain: list[traceback.TracebackException | None] = [told]
+    trace = traceback.TracebackException(type(error), error, error_traceback or error.__traceback__)
+    chain: list[traceback.TracebackException | None] = [trace]
     while chain:
         link = chain.pop()
         if link is not None:
-            own = [frame for frame in link.stack if not frame.filename.startswith(_BEHAVE)]
-            link.stack = traceback.StackSummary.from_list(own)
+            frames = [frame for frame in link.stack if not frame.filename.startswith(_BEHAVE_DIR)]
+            link.stack = traceback.StackSummary.from_list(frames)
             chain += [link.__cause__, link.__context__]
-    lines = list(told.format())
-    # The words of a broken promise stand above its trace already.
-    return "".join(lines[: -len([*told.format_exception_only()])] if isinstance(error, AssertionError) else lines)
+    lines = list(trace.format())
+    if isinstance(error, AssertionError):  # its message is already shown above the trace
+        message_lines = list(trace.format_exception_only())
+        lines = lines[: -len(message_lines)]
+    return "".join(lines)
 
 
 def concern_of(error: BaseException | None) -> str:
-    """Classifies an error as platform, verdict or suite by its chain of causes."""
-    verdict = "suite"
+    """Return the report category of an error, based on its chain of causes.
+
+    It is "platform" if the cluster or the host failed, "verdict" if a measurement was inconclusive, and otherwise
+    "suite", for an error in the tests themselves.
+    """
+    category = "suite"
     while error is not None:
         modules = [cls.__module__ for cls in type(error).__mro__]
         if any(module.startswith(_PLATFORM_MODULES) for module in modules):
             return "platform"
         if isinstance(error, Unknown):
-            verdict = "verdict"
+            category = "verdict"
         error = error.__cause__ or (None if error.__suppress_context__ else error.__context__)
-    return verdict
+    return category
 
 
 def step_outcome(step: Any) -> Outcome:
-    """The outcome of a behave step that ran or was left out."""
+    """Return the Allure status and the explanation of a behave step that ran or was skipped."""
     name = step.status.name
     error = step.exception
     if error is not None:
         status = FAILED if isinstance(error, AssertionError) else BROKEN
-        return Outcome(status, describe_error(error), trace_of(error, _traceback(step)), error)
+        return Outcome(status, describe_error(error), trace_of(error, _stored_traceback(step)), error)
     if name in ("undefined", "untested_undefined"):
-        return Outcome(BROKEN, f'No step is written for the sentence "{step.name}".')
+        return Outcome(BROKEN, f'No step definition matches "{step.name}".')
     if name in ("pending", "untested_pending", "error", "hook_error", "failed"):
-        return Outcome(BROKEN, step.error_message or f"The step ended as {name}.")
+        return Outcome(BROKEN, step.error_message or f"The step ended with the status {name}.")
     return Outcome(PASSED if name in ("passed", "pending_warn") else SKIPPED)
 
 
 def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome:
-    """The outcome of a behave scenario after its hooks and clean-ups."""
+    """Return the Allure status and the explanation of a behave scenario, including its hooks and clean-ups."""
     name = scenario.status.name
     errors = list(clean_ups)
-    if outcome := _outcome_of_red_steps(scenario):
+    if outcome := _outcome_of_failed_steps(scenario):
         return _with_clean_up_errors(_with_hook_error(outcome, scenario), errors)
     if scenario.hook_failed:
         return _with_clean_up_errors(_hook_outcome(scenario), errors)
@@ -218,14 +225,15 @@ def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException
     if name in ("passed", "pending_warn"):
         return Outcome(PASSED)
     if name in ("skipped", "untested"):
-        return Outcome(SKIPPED, scenario.skip_reason or (NO_REASON if name == "skipped" else "Not run."))
-    return Outcome(BROKEN, Explanation(f"behave ended the scenario as {name}.").under(NOT_JUDGED))
+        default_reason = NO_REASON if name == "skipped" else "Not run."
+        return Outcome(SKIPPED, scenario.skip_reason or default_reason)
+    return Outcome(BROKEN, Explanation(f"behave ended the scenario with the status {name}.").under(NOT_JUDGED))
 
 
 def explained(
     outcome: Outcome, causes: Iterable[str], known: Sequence[str] = (), meanwhile: Iterable[str] = ()
 ) -> Outcome:
-    """Add what the diagnosis has found to a red outcome, unless its first lines already say it.
+    """Add diagnosed causes to a failed or inconclusive outcome, unless its first lines already mention them.
 
     `known` are defects that were declared beforehand. `meanwhile` is what may be unrelated to the failure.
     """
@@ -234,11 +242,12 @@ def explained(
     explanation = outcome.explanation
     first_lines = " ".join([explanation.headline, *(entry.text for entry in explanation.entries()[:1])])
 
-    def not_yet_said(complaints: Iterable[str]) -> list[str]:
+    def select_new(complaints: Iterable[str]) -> list[str]:
+        """Return the first few of these problems that the message's first lines do not mention yet."""
         texts = merged([complaint_text(complaint) for complaint in complaints])
         return [text for text in texts if text not in first_lines][:_MAX_CAUSES]
 
-    new_causes = not_yet_said(causes)
+    new_causes = select_new(causes)
     # Observations further down are dropped if they only repeat the causes.
     diagnosed = "; ".join(new_causes)
     notes = [note for note in explanation.notes if not (note.label == SEEN and note.text in diagnosed)]
@@ -252,15 +261,16 @@ def explained(
         causes=[*new_causes, *explanation.causes],
         observations=observations,
         notes=notes,
-        meanwhile=[*not_yet_said(meanwhile), *explanation.meanwhile],
+        meanwhile=[*select_new(meanwhile), *explanation.meanwhile],
     )
     return replace(outcome, explanation=explanation)
 
 
 def with_advice(outcome: Outcome, advice: Advice, attached: Sequence[str]) -> Outcome:
-    """End a red outcome with what to change and its proof, or else with where to look, unless it has a remedy.
+    """Add advice to a failed or inconclusive outcome: the suggested fixes, and the command that verifies them.
 
-    `attached` has the names of the most useful attachments, the best first.
+    If there is neither a fix nor a remedy, say where to investigate. `attached` has the names of the most useful
+    attachments, the best first.
     """
     if not outcome.is_red:
         return outcome
@@ -270,11 +280,12 @@ def with_advice(outcome: Outcome, advice: Advice, attached: Sequence[str]) -> Ou
     elif isinstance(outcome.error, Refusal | KeyboardInterrupt) or explanation.texts(REMEDY):
         advice = Advice()
     else:
-        advice = Advice(look_at=(*_evidence(outcome, attached), *advice.look_at))
+        advice = Advice(look_at=(*_suggest_evidence(outcome, attached), *advice.look_at))
     return replace(outcome, explanation=add_advice(explanation, advice))
 
 
-def _evidence(outcome: Outcome, attached: Sequence[str]) -> list[Suggestion]:
+def _suggest_evidence(outcome: Outcome, attached: Sequence[str]) -> list[Suggestion]:
+    """Suggest where to look in the report: the first attachments, or else the stack trace if there is one."""
     names = list(dict.fromkeys(attached))[:_MAX_ATTACHMENTS]
     if names:
         return [Suggestion("in the report: " + ", ".join(f'"{name}"' for name in names))]
@@ -291,15 +302,18 @@ def diagnosis_entries(causes: Iterable[str], meanwhile: Iterable[str]) -> list[D
 
 
 def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome | None:
-    """What went wrong around the scenarios of a feature or rule, or None when nothing did."""
+    """Return the outcome of a feature's or rule's failed hooks and clean-ups, or None if none has failed."""
     errors = list(clean_ups)
     if entity.hook_failed:
         return _with_clean_up_errors(_hook_outcome(entity), errors)
     return _clean_up_outcome(errors) if errors or entity.status.name == "cleanup_error" else None
 
 
-def _outcome_of_red_steps(scenario: Any) -> Outcome | None:
-    """Return the outcome of the first step that broke a promise, or else of the first red one, noting the others."""
+def _outcome_of_failed_steps(scenario: Any) -> Outcome | None:
+    """Return the outcome of the first step that broke a promise, or else of the first inconclusive step.
+
+    Other such steps are added as notes. Return None if there is none.
+    """
     red = []
     for step in scenario.all_steps:
         outcome = step_outcome(step)
@@ -318,7 +332,7 @@ def _outcome_of_red_steps(scenario: Any) -> Outcome | None:
 
 
 def _with_hook_error(outcome: Outcome, scenario: Any) -> Outcome:
-    """Add what the scenario's hooks have raised after a red step, unless it is the same error."""
+    """Add the error that a scenario's hook raised after a step had failed, unless it is the same error."""
     if not scenario.hook_failed or not scenario.error_message or outcome.message in scenario.error_message:
         return outcome
     text = _HOOK_ERROR.sub("", redact(scenario.error_message))
@@ -336,7 +350,7 @@ def _hook_outcome(entity: Any) -> Outcome:
     text = redact(str(entity.error_message or "")).strip()
     if error is None:
         return Outcome(BROKEN, parse_message(text).under(NOT_JUDGED))
-    trace = trace_of(error, _traceback(entity))
+    trace = trace_of(error, _stored_traceback(entity))
     if isinstance(error, AssertionError) and text.startswith("HOOK-ERROR in after_"):
         return Outcome(FAILED, describe_error(error), trace, error)
 
@@ -344,7 +358,7 @@ def _hook_outcome(entity: Any) -> Outcome:
     if is_self_explanatory(error) and not isinstance(error, CleanUpFailed):
         explanation = explain_error(error).with_note("", f"In {hook}.")
     else:
-        headline = "What follows it failed." if hook.startswith("after_") else "Not judged: it could not be prepared."
+        headline = "The clean-up failed." if hook.startswith("after_") else "Inconclusive: the setup failed."
         explanation = Explanation(headline).followed_by(describe_error(error).prefixed(f"In {hook}: "))
     if "\nHOOK-ERROR" in text:
         further_errors = _HOOK_ERROR.sub("", text.split("\n", 1)[1])
@@ -353,6 +367,7 @@ def _hook_outcome(entity: Any) -> Outcome:
 
 
 def _clean_up_outcome(errors: list[tuple[str, BaseException]]) -> Outcome:
+    """Return the outcome for failed clean-ups, given as (function name, error), when nothing else has failed."""
     explanation = Explanation("Cleaning up failed: something may have been left behind.")
     for function, error in errors:
         explanation = explanation.followed_by(describe_error(error).prefixed(f'In "{function}": '))
@@ -361,6 +376,7 @@ def _clean_up_outcome(errors: list[tuple[str, BaseException]]) -> Outcome:
 
 
 def _with_clean_up_errors(outcome: Outcome, errors: list[tuple[str, BaseException]]) -> Outcome:
+    """Append the errors of clean-up functions to the explanation of an outcome that has already failed."""
     explanation = outcome.explanation
     for function, error in errors:
         failure = describe_error(error).prefixed(f'Cleaning up failed as well, in "{function}": ')
@@ -368,6 +384,7 @@ def _with_clean_up_errors(outcome: Outcome, errors: list[tuple[str, BaseExceptio
     return replace(outcome, explanation=explanation)
 
 
-def _traceback(statement: Any) -> TracebackType | None:
+def _stored_traceback(statement: Any) -> TracebackType | None:
+    """Return the traceback that behave has stored on a step, scenario, rule or feature, or None."""
     stored = getattr(statement, "exc_traceback", None)
     return stored if isinstance(stored, TracebackType) else None

@@ -1,4 +1,4 @@
-"""The last proof of each sabotage: kept on this machine, shown on the page of the catalogue."""
+"""Stores locally whether `holdfast prove` caught each sabotage, for display on the catalogue page."""
 
 from __future__ import annotations
 
@@ -14,29 +14,32 @@ from holdfast.report.redaction import redact
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """One attempt to catch a sabotage. Without a moment: it has never been tried here."""
+    """The result of applying a sabotage to see whether the scenarios catch it."""
 
     sabotage: str
-    at: str = ""  # UTC
+    at: str = ""  # the time in UTC; empty if the sabotage has never been applied here
     caught: bool = False
-    words: Sequence[str] = field(default_factory=tuple)  # what was red, or what is missing
+    words: Sequence[str] = field(default_factory=tuple)  # the failure messages, or what is missing for a proof
 
     def __str__(self) -> str:
         if not self.at:
             return "never tried here"
-        return f"{'caught' if self.caught else 'NOT PROVED'} on {self.at}"
+        status = "caught" if self.caught else "NOT PROVED"
+        return f"{status} on {self.at}"
 
 
-def keep_proof(sabotage: str, caught: bool, words: Sequence[str], folder: Path | None = None) -> None:
-    """Writes the outcome of an attempt down; it replaces the one before."""
-    home = folder or reports_dir() / "proofs"
-    home.mkdir(parents=True, exist_ok=True)
-    proof = Proof(sabotage, f"{datetime.now(UTC):%Y-%m-%d %H:%M}", caught, [redact(word) for word in words])
-    (home / f"{sabotage}.json").write_text(json.dumps(asdict(proof), indent=1, ensure_ascii=False), encoding="utf-8")
+def keep_proof(sabotage: str, caught: bool, messages: Sequence[str], folder: Path | None = None) -> None:
+    """Store whether the scenarios caught a sabotage, replacing its previous result."""
+    proofs_dir = folder or reports_dir() / "proofs"
+    proofs_dir.mkdir(parents=True, exist_ok=True)
+    proof = Proof(sabotage, f"{datetime.now(UTC):%Y-%m-%d %H:%M}", caught, [redact(message) for message in messages])
+    (proofs_dir / f"{sabotage}.json").write_text(
+        json.dumps(asdict(proof), indent=1, ensure_ascii=False), encoding="utf-8"
+    )
 
 
 def read_proofs(folder: Path | None = None) -> dict[str, Proof]:
-    """All proofs that are kept here, by sabotage."""
+    """Return the last stored result of each sabotage, by its id."""
     files = (folder or reports_dir() / "proofs").glob("*.json")
-    read = [Proof(**json.loads(file.read_text(encoding="utf-8"))) for file in sorted(files)]
-    return {proof.sabotage: proof for proof in read}
+    proofs = [Proof(**json.loads(file.read_text(encoding="utf-8"))) for file in sorted(files)]
+    return {proof.sabotage: proof for proof in proofs}

@@ -1,9 +1,10 @@
-"""The one place where secrets are taken out of texts before they are written anywhere.
+"""Masks secrets in texts before they are written anywhere.
 
-Two mechanisms: registered values (in every form a value takes on its way: as it is, escaped for URLs, JSON,
-HTML or a shell, in Base64), and patterns of text that is always secret (tokens, passwords, private keys).
-Redacting a redacted text changes nothing. Better too much than too little: a hidden harmless word costs a look, a shown
-password costs its replacement.
+There are two mechanisms. Registered values are masked in every encoding: verbatim, in Base64, and escaped for URLs,
+JSON, HTML or a shell. Patterns match text that is always secret, such as tokens, passwords and private keys.
+
+Redaction is idempotent. It errs on the side of masking too much: a hidden harmless word is an inconvenience, but a
+leaked password has to be rotated.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from __future__ import annotations
 import json
 import re
 import threading
+from collections.abc import Iterator
 from typing import Any
 from urllib.parse import quote, quote_plus
 
@@ -19,8 +21,8 @@ from holdfast.observer.agent.masking import SHORTEST_BASE64 as SHORTEST_BASE64
 from holdfast.observer.agent.masking import base64_forms, masked, places, plain
 
 UNREADABLE = "\N{REPLACEMENT CHARACTER}"
-_HALVES = re.compile("[\ud800-\udfff]")  # of a character: no file and no console takes one
-_CONTROLS = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ufffe\uffff]")  # but tab and line ends: no XML may hold them
+_SURROGATES = re.compile("[\ud800-\udfff]")  # they cannot be encoded for a file or a console
+_CONTROL_CHARS = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ufffe\uffff]")  # not for XML; tabs and line ends stay
 
 # Shorter values are ordinary words by accident ("test", "user"): masking them would make every text unreadable.
 SHORTEST_SECRET = 5
@@ -32,40 +34,48 @@ _NAME = (
     r"(?:password|passwd|passphrase|pwd|secret|token|credentials?|api[_.-]?key|access[_.-]?key|secret[_.-]?key"
     r"|private[_.-]?key|requirepass|masterauth|sentinelauth|auth-pass|sessionid|session[_.-]?id|csrftoken|pgpassword)"
 )
-# What stands for "no secret here" and is worth reading in a configuration; and "${A-$B}" in a command to copy.
+# Values that stay visible: those that mean "no secret" in a configuration, and "${A-$B}" in a command to copy.
 _HARMLESS = r"""(?!(?:true|false|null|none|yes|no)\b|(?-i:"\$\{[A-Z_]+-\$[A-Z_]+\}"))"""
 # Horizontal space only: the value of "password:" at the end of a line is not the first word of the next.
 _GAP = r"[^\S\r\n]*"
 _QUOTED = r"""(?P<quote>\\?["'])(?:(?!(?P=quote)).)+(?P=quote)"""
 _BARE = r"[^\s\"'&<\\]+"
 
-# What takes the place of a match: the mask, within what stood around the secret.
+# Replacement templates: the mask, inside the text that surrounded the secret.
 _KEEP_HEAD = rf"\g<head>{MASK}"
 _KEEP_TAIL = rf"\g<head>{MASK}\g<tail>"
 _KEEP_QUOTES = rf"\g<head>\g<quote>{MASK}\g<quote>"
 
 
 class _Rule:
-    """A pattern that ignores case, tried only where its beginning stands: to try it everywhere takes much longer."""
+    """A case-insensitive substitution. For speed, its pattern is tried only where a cheaper prefix pattern matches."""
 
-    def __init__(self, beginning: str, pattern: str, replacement: str) -> None:
-        """`beginning`: a pattern for how every match begins, in lower case."""
-        self._beginning = re.compile(beginning)
-        self.pattern, self.replacement = re.compile(pattern, re.IGNORECASE), replacement
+    def __init__(self, prefix: str, pattern: str, replacement: str) -> None:
+        """Compile the rule. `prefix` is a lower-case regex that matches the start of every match of `pattern`."""
+        self._prefix = re.compile(prefix)
+        self.pattern = re.compile(pattern, re.IGNORECASE)
+        self.replacement = replacement
 
     def apply(self, text: str, lowered: str) -> str:
-        """As `pattern.sub`; without a match the text itself."""
-        parts, done, at = list[str](), 0, 0
-        while begun := self._beginning.search(lowered, at):
-            at = begun.start() + 1
-            if found := self.pattern.match(text, begun.start()):
-                parts += [text[done : found.start()], found.expand(self.replacement)]
-                done = at = found.end()
-        return "".join([*parts, text[done:]]) if parts else text
+        """Replace every match, like `pattern.sub`. Return the same string object if there is none.
+
+        `lowered` is the text in lower case, with the same length.
+        """
+        parts: list[str] = []
+        copied_until = search_from = 0
+        while candidate := self._prefix.search(lowered, search_from):
+            search_from = candidate.start() + 1
+            if match := self.pattern.match(text, candidate.start()):
+                parts += [text[copied_until : match.start()], match.expand(self.replacement)]
+                copied_until = search_from = match.end()
+        return "".join([*parts, text[copied_until:]]) if parts else text
 
 
 def _lowered(text: str) -> str:
-    """Of the same length, and with each character that a pattern takes for an ASCII letter as that letter."""
+    """Convert text to lower case without changing its length.
+
+    Characters that `re.IGNORECASE` treats as an ASCII letter become that letter.
+    """
     return text.replace("\u0130", "i").replace("\u0131", "i").replace("\u017f", "s").lower()
 
 
@@ -113,7 +123,7 @@ _RULES = (
 
 
 def spellings(secret: str) -> set[str]:
-    """Every spelling of the secret that may turn up in a text."""
+    """Return the forms in which a secret may appear: verbatim, escaped, in Base64, and its long lines on their own."""
     forms = {secret, secret.strip()}
     forms |= {quote(secret, safe=""), quote(secret), quote_plus(secret)}
     forms.add(re.sub(r"%[0-9A-F]{2}", lambda code: code.group().lower(), quote(secret, safe="")))
@@ -126,31 +136,43 @@ def spellings(secret: str) -> set[str]:
 
 
 class Redactor:
-    """Knows the secrets of a run and takes them out of texts. Safe to use from several threads."""
+    """Holds the secrets of a run, and masks them in texts. It is thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._known = self._plain = frozenset[str]()
+        self._forms: frozenset[str] = frozenset()  # every encoding of every registered secret
+        self._normalised_forms: frozenset[str] = frozenset()  # the same after `plain`
 
     def register(self, *secrets: str | bytes | None) -> None:
-        """From now on these values are masked wherever they appear; values under five characters are left alone."""
-        texts = (one.decode("utf-8", "surrogateescape") if isinstance(one, bytes) else one or "" for one in secrets)
+        """Mask these values wherever they appear from now on. Values under five characters are ignored."""
         with self._lock:
-            found = {form for text in texts if len(text.strip()) >= SHORTEST_SECRET for form in spellings(text)}
-            self._known |= found - {MASK}
-            self._plain |= {one for one in map(plain, found - {MASK}) if len(one) >= SHORTEST_SECRET}
+            forms: set[str] = set()
+            for secret in secrets:
+                text = secret.decode("utf-8", "surrogateescape") if isinstance(secret, bytes) else secret
+                if text and len(text.strip()) >= SHORTEST_SECRET:
+                    forms |= spellings(text)
+            forms.discard(MASK)
+            self._forms |= forms
+            self._normalised_forms |= {form for form in map(plain, forms) if len(form) >= SHORTEST_SECRET}
 
     def redact(self, text: str) -> str:
-        """The text without secrets, and such that it can be written; what cannot is seen to be missing."""
-        return _HALVES.sub(UNREADABLE, self._mask(text))
+        """Return the text with secrets masked, and with a placeholder for each character that cannot be encoded."""
+        return _SURROGATES.sub(UNREADABLE, self._mask(text))
+
+    def _find_secret_spans(self, normalised_text: str) -> Iterator[tuple[int, int]]:
+        """Yield the start and end of each registered secret in a text that `plain` has normalised."""
+        for form in self._normalised_forms:
+            if form in normalised_text:
+                yield from places(form, normalised_text)
 
     def _mask(self, text: str) -> str:
-        if self._plain:
-            text = masked(text, lambda it: (span for one in self._plain if one in it for span in places(one, it)))
-        # Only of those that are there: one pattern of all would take seconds to make, with every new secret again.
-        if there := [form for form in self._known if form in text]:
-            there.sort(key=lambda form: (-len(form), form))  # a secret that contains another one is masked as a whole
-            text = re.sub("|".join(map(re.escape, there)), MASK, text)
+        """Mask the registered secrets, and then everything that matches a pattern for secrets."""
+        if self._normalised_forms:
+            text = masked(text, self._find_secret_spans)
+        # One regex for all forms would take seconds to compile after each new secret, so use only those that occur.
+        if present := [form for form in self._forms if form in text]:
+            present.sort(key=lambda form: (-len(form), form))  # a secret that contains another one is masked as a whole
+            text = re.sub("|".join(map(re.escape, present)), MASK, text)
         lowered = _lowered(text)
         for rule in _RULES:
             if (changed := rule.apply(text, lowered)) is not text:
@@ -158,11 +180,11 @@ class Redactor:
         return text
 
     def redact_bytes(self, body: bytes) -> bytes:
-        """The same for bytes; what is not UTF-8 in them is kept as it is."""
+        """Mask secrets in bytes. Bytes that are not valid UTF-8 are preserved."""
         return self._mask(body.decode("utf-8", "surrogateescape")).encode("utf-8", "surrogateescape")
 
     def redact_tree(self, value: Any) -> Any:
-        """A copy of a JSON-like value without secrets; of a Kubernetes Secret only the names of its keys are left."""
+        """Return a copy of a JSON-like value with secrets masked. A Kubernetes Secret's data keeps only its keys."""
         if isinstance(value, str):
             return self.redact(value)
         if isinstance(value, dict):
@@ -171,11 +193,12 @@ class Redactor:
             return [self.redact_tree(entry) for entry in value]
         return value
 
-    def _redact_entry(self, owner: dict[Any, Any], key: Any, entry: Any) -> Any:
-        if owner.get("kind") == "Secret" and key in ("data", "stringData") and isinstance(entry, dict):
+    def _redact_entry(self, parent: dict[Any, Any], key: Any, entry: Any) -> Any:
+        """Redact one value of a dict. Mask it entirely if it is a Secret's data, or if its name suggests a secret."""
+        if parent.get("kind") == "Secret" and key in ("data", "stringData") and isinstance(entry, dict):
             return dict.fromkeys(entry, MASK)
-        named_by = owner.get("name") if key == "value" else key
-        if isinstance(entry, str) and entry and isinstance(named_by, str) and _SECRET_KEY.search(named_by):
+        name = parent.get("name") if key == "value" else key
+        if isinstance(entry, str) and entry and isinstance(name, str) and _SECRET_KEY.search(name):
             return MASK
         return self.redact_tree(entry)
 
@@ -184,8 +207,8 @@ _SECRET_KEY = re.compile(rf"{_NAME}$|^(?:proxy-)?authorization$|^(?:set-)?cookie
 
 
 def readable(text: str) -> str:
-    """The text without characters that would make an XML file unreadable, such as those that colour a terminal."""
-    return _CONTROLS.sub(UNREADABLE, text)
+    """Replace control characters that would make an XML file invalid, such as those in terminal colour codes."""
+    return _CONTROL_CHARS.sub(UNREADABLE, text)
 
 
 REDACTOR = Redactor()

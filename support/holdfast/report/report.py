@@ -30,93 +30,100 @@ from holdfast.report import excerpt
 from holdfast.report.environment import write_environment as write_environment
 from holdfast.report.folders import named_run_dir, reports_dir
 
-# Seconds. Installing 159 small packages took 10 s, rendering 14 s for 4,500 scenarios: what needs longer hangs.
-_INSTALL_WITHIN = 300.0
-_RENDER_WITHIN = 300.0
-_SETTINGS = shipped_dir() / "reports"
-_NPM = "Is the npm registry reachable? "
+# Installing 159 small packages took 10 s, and rendering 4,500 scenarios 14 s. A process that needs this long hangs.
+_INSTALL_TIMEOUT_S = 300.0
+_RENDER_TIMEOUT_S = 300.0
+_CONFIG_DIR = shipped_dir() / "reports"
+_NPM_HINT = "Is the npm registry reachable? "
 
-# Allure's page always asks Google to count its visitors: the loader, and the script that configures it.
+# Allure always embeds Google Analytics: a loader, and the script that configures it.
 _TRACKER = re.compile(
     r"<script[^>]*googletagmanager\.com[^>]*>\s*</script>\s*(?:<script>\s*window\.dataLayer\b.*?</script>\s*)?",
     re.DOTALL,
 )
-_FOREIGN = re.compile(
+_EXTERNAL_REQUEST = re.compile(
     r"googletagmanager|google-analytics|gtag\(|<(?:script|link|img|iframe)[^>]+(?:src|href)=[\"']?https?:"
 )
 
-# Where the page has the name of the run, which is a user's text: all else from the results is in it as base64.
-_NAMED = re.compile(r'<title>[^<]*</title>|"reportName":"(?:[^"\\]|\\.)*"')
+# The run's name is the only user text that the page has verbatim. Everything else from the results is in Base64.
+_RUN_NAME = re.compile(r'<title>[^<]*</title>|"reportName":"(?:[^"\\]|\\.)*"')
 
-_APPLICATION = '<div id="app"></div>'  # where the renderer's own pages are drawn
+_ALLURE_ROOT = '<div id="app"></div>'  # where the renderer's own pages are drawn
 
 FirstPage = str | Callable[[], str]  # a function is called while the renderer works
-_WAITING: dict[Path, subprocess.Popen[str]] = {}  # by the folder of the renderer
+_IDLE_RENDERERS: dict[Path, subprocess.Popen[str]] = {}  # by installation folder
 
 
 def prepare() -> None:
-    """Starts the renderer for the next report, if it is installed: loading it takes longer than rendering."""
-    with suppress(Refusal, OSError):  # `build` tells them
-        if (home := _home()) not in _WAITING and (home / ".complete").exists():
-            _WAITING[home] = _start_renderer(home)
+    """Start the Allure renderer in advance, if it is installed, because loading it takes longer than rendering."""
+    with suppress(Refusal, OSError):  # `build` reports these errors
+        install_dir = _renderer_dir()
+        if install_dir not in _IDLE_RENDERERS and (install_dir / ".complete").exists():
+            _IDLE_RENDERERS[install_dir] = _start_renderer(install_dir)
 
 
 @atexit.register
-def _dismiss() -> None:
-    while _WAITING:
-        with _WAITING.popitem()[1] as process:
+def _kill_idle_renderers() -> None:
+    """Kill the renderer processes that were started in advance but never used."""
+    while _IDLE_RENDERERS:
+        with _IDLE_RENDERERS.popitem()[1] as process:
             process.kill()
 
 
 def build(
     results_dir: Path, output: Path, *, run_name: str, history: Path | None = None, first_page: FirstPage = ""
 ) -> Path:
-    """Renders the results in `results_dir` into the file `output`, behind this first page, and returns it.
+    """Render the results as the HTML file `output`, with `first_page` as its landing page, and return its path.
 
-    Earlier runs show as history, kept in `history` (usually `reports/history.jsonl`); rendering the same results again
-    does not count as another run. Raises Refusal when there are no results, or when Node or
-    the renderer cannot be installed or fails.
+    Earlier runs are kept in `history`, which defaults to `reports/history.jsonl`. Rendering the same results again does
+    not count as another run. Raise `Refusal` if there are no results, or if Node or the renderer fails or cannot be
+    installed.
     """
     if not any(results_dir.glob("*-result.json")):
         raise Refusal(f"There are no results in {results_dir}.", "Run `holdfast test` first.", ExitCode.NOTHING_RUN)
     renderer = install()
     write_environment(results_dir, {})
-    counted = results_dir / ".in-history"
+    history_marker = results_dir / ".in-history"
     with tempfile.TemporaryDirectory(prefix="holdfast-report-") as folder:
-        shown, made = Path(folder) / "results", Path(folder) / "page"
-        if without := excerpt.copy(results_dir, shown):
-            left_out = f"The report is too large for the evidence of {without} scenarios: it is in {results_dir}"
-            write_environment(shown, {"Evidence": left_out})
-            Steps().say(left_out)
+        input_dir = Path(folder) / "results"
+        output_dir = Path(folder) / "page"
+        if stripped_count := excerpt.copy(results_dir, input_dir):
+            notice = (
+                f"The report is too large for the attachments of {stripped_count} scenarios. Find them in {results_dir}"
+            )
+            write_environment(input_dir, {"Evidence": notice})
+            Steps().say(notice)
         variables = {
             "HOLDFAST_REPORT_NAME": run_name,
-            "HOLDFAST_REPORT_OUTPUT": str(made),
+            "HOLDFAST_REPORT_OUTPUT": str(output_dir),
             "HOLDFAST_REPORT_HISTORY": str((history or reports_dir() / "history.jsonl").absolute()),
-            "HOLDFAST_REPORT_APPEND": "" if counted.exists() else "yes",
+            "HOLDFAST_REPORT_APPEND": "" if history_marker.exists() else "yes",
         }
-        order = {"config": str(_SETTINGS / "allurerc.mjs"), "results": str(shown), "variables": variables}
-        waiting = _WAITING.pop(renderer, None)
-        with waiting if waiting and waiting.poll() is None else _start_renderer(renderer) as process:
+        request = {"config": str(_CONFIG_DIR / "allurerc.mjs"), "results": str(input_dir), "variables": variables}
+        process = _IDLE_RENDERERS.pop(renderer, None)
+        if process is None or process.poll() is not None:
+            process = _start_renderer(renderer)
+        with process:
             try:
-                with suppress(BrokenPipeError):  # its last words say why
-                    os.write(cast(IO[str], process.stdin).fileno(), f"{json.dumps(order)}\n".encode())
+                with suppress(BrokenPipeError):  # the renderer has died, and its error output is reported below
+                    os.write(cast(IO[str], process.stdin).fileno(), f"{json.dumps(request)}\n".encode())
                 first_page = first_page() if callable(first_page) else first_page
-                _await(process, _RENDER_WITHIN, "The report")
+                _wait_for_success(process, _RENDER_TIMEOUT_S, "Rendering the report")
             finally:
                 process.kill()
-        page = without_tracker((made / "index.html").read_text(encoding="utf-8"))
-        page = page.replace(_APPLICATION, f"{_APPLICATION}{first_page}", 1)
-    counted.touch()
+        page = without_tracker((output_dir / "index.html").read_text(encoding="utf-8"))
+        page = page.replace(_ALLURE_ROOT, f"{_ALLURE_ROOT}{first_page}", 1)
+    history_marker.touch()
     return write_whole(output, page)
 
 
 def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Path:
-    """Renders `results` of a run folder into `index.html` beside them and `reports/latest/index.html`; returns that.
+    """Render a run's results as `index.html` in its folder and in `reports/latest`, and return the latter's path.
 
-    The results of a plain `behave` lie in the folder of all reports, and are rendered into the latter only.
+    A plain `behave` run has no folder of its own, so its report goes only to `reports/latest`.
     """
     latest = reports_dir() / "latest" / "index.html"
-    latest.unlink(missing_ok=True)  # should this one fail, that of an earlier run must not be taken for it
+    latest.unlink(missing_ok=True)  # if rendering fails, an earlier report must not be mistaken for this one
     if run_dir == reports_dir():
         return build(run_dir / "results", latest, run_name=run_name, first_page=first_page)
     page = build(run_dir / "results", run_dir / "index.html", run_name=run_name, first_page=first_page)
@@ -124,78 +131,91 @@ def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Pa
 
 
 def newest_results() -> Path:
-    """The folder with the newest results, also of a plain `behave`; those in $HOLDFAST_RUN_DIR if it is set."""
-    if named := named_run_dir():
-        return named / "results"
-    found = [*(reports_dir() / "runs").glob("*/results"), reports_dir() / "results"]
-    return max((each for each in found if any(each.glob("*-result.json"))), key=_written, default=found[-1])
+    """Return the results folder in $HOLDFAST_RUN_DIR if that is set, or else the newest, including plain
+    `behave`'s.
+    """
+    if run_dir := named_run_dir():
+        return run_dir / "results"
+    candidates = [*(reports_dir() / "runs").glob("*/results"), reports_dir() / "results"]
+    return max(
+        (folder for folder in candidates if any(folder.glob("*-result.json"))),
+        key=_last_modified,
+        default=candidates[-1],
+    )
 
 
-def _written(results: Path) -> float:
+def _last_modified(results: Path) -> float:
+    """Return the modification time of the newest result file in a folder."""
     return max(file.stat().st_mtime for file in results.glob("*-result.json"))
 
 
 def without_tracker(page: str) -> str:
-    """The page without the renderer's tracker; raises Refusal when anything in it would still ask the network."""
+    """Remove Allure's analytics script from the HTML. Raise `Refusal` if the page would still contact another host."""
     cleaned = _TRACKER.sub("", page)
-    found = _FOREIGN.search(_NAMED.sub("", cleaned))
-    if found is not None:
+    match = _EXTERNAL_REQUEST.search(_RUN_NAME.sub("", cleaned))
+    if match is not None:
         raise Refusal(
-            f"The rendered report would call another host ({found.group(0)[:80]}).",
-            "Report this: the renderer's page has changed.",
+            f"The rendered report would call another host ({match.group(0)[:80]}).",
+            "Report this as a bug in holdfast: Allure's HTML has changed.",
             ExitCode.BUILD_FAILED,
         )
     return cleaned
 
 
 def install() -> Path:
-    """The folder with the installed renderer; installs it when the lock file is new to this machine."""
-    _node()
-    home = _home()
-    done = home / ".complete"
-    if done.exists():
-        return home
-    home.mkdir(parents=True, exist_ok=True)
-    with alone(home.with_suffix(".lock")):  # two runs that end at the same time
-        if not done.exists():
-            install_into(home)
-            done.touch()
-    return home
+    """Install the pinned Allure renderer into the cache unless it is already there, and return its folder."""
+    _find_node()
+    install_dir = _renderer_dir()
+    complete_marker = install_dir / ".complete"
+    if complete_marker.exists():
+        return install_dir
+    install_dir.mkdir(parents=True, exist_ok=True)
+    with alone(install_dir.with_suffix(".lock")):  # two runs may finish at the same time
+        if not complete_marker.exists():
+            install_into(install_dir)
+            complete_marker.touch()
+    return install_dir
 
 
-def _home() -> Path:
-    digest = hashlib.sha256((_SETTINGS / "package-lock.json").read_bytes()).hexdigest()[:16]
+def _renderer_dir() -> Path:
+    """Return the cache folder for the renderer. Its name depends on the content of package-lock.json."""
+    digest = hashlib.sha256((_CONFIG_DIR / "package-lock.json").read_bytes()).hexdigest()[:16]
     return cache_dir() / f"report-{digest}"
 
 
-def install_into(home: Path, *flags: str) -> None:
-    """Installs the locked packages into a folder; `flags` are for npm. Raises Refusal with its last words."""
+def install_into(install_dir: Path, *flags: str) -> None:
+    """Install the renderer into a folder with `npm ci` and these flags. Raise `Refusal` with npm's error if
+    it fails.
+    """
     for name in ("package.json", "package-lock.json"):
-        shutil.copyfile(_SETTINGS / name, home / name)
-    words = ["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", *flags]
-    with _start(_npm(), *words, "--prefix", home) as process:
-        _await(process, _INSTALL_WITHIN, "Installing the report's renderer", _NPM)
+        shutil.copyfile(_CONFIG_DIR / name, install_dir / name)
+    arguments = ["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", *flags]
+    with _start_node(_find_npm(), *arguments, "--prefix", install_dir) as process:
+        _wait_for_success(process, _INSTALL_TIMEOUT_S, "Installing the report's renderer", _NPM_HINT)
 
 
 @cache
-def _node() -> Path:
+def _find_node() -> Path:
+    """Return the path of the Node.js executable."""
     return toolchain.find(toolchain.NODE, Steps())
 
 
-def _npm() -> Path:
-    return toolchain.npm_script(_node())
+def _find_npm() -> Path:
+    """Return the path of the npm script that belongs to the Node.js in use."""
+    return toolchain.npm_script(_find_node())
 
 
-def _start_renderer(home: Path) -> subprocess.Popen[str]:
-    """In a session of its own: Ctrl-C ends the scenarios, and their report is still wanted."""
-    return _start(Path(__file__).with_name("render.mjs"), home, start_new_session=True)
+def _start_renderer(install_dir: Path) -> subprocess.Popen[str]:
+    """Start the renderer in its own session, so that it survives Ctrl-C and can still report the interrupted run."""
+    return _start_node(Path(__file__).with_name("render.mjs"), install_dir, start_new_session=True)
 
 
-def _start(*arguments: str | Path, start_new_session: bool = False) -> subprocess.Popen[str]:
+def _start_node(*arguments: str | Path, start_new_session: bool = False) -> subprocess.Popen[str]:
+    """Start Node.js with these arguments, with pipes for its standard streams."""
     # npm starts further programs by the name "node": ours must be found first.
-    path = f"{_node().parent}{os.pathsep}{os.environ.get('PATH', '')}"
+    path = f"{_find_node().parent}{os.pathsep}{os.environ.get('PATH', '')}"
     return subprocess.Popen(
-        [_node(), *arguments],
+        [_find_node(), *arguments],
         env={**os.environ, "PATH": path},
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
@@ -205,18 +225,21 @@ def _start(*arguments: str | Path, start_new_session: bool = False) -> subproces
     )
 
 
-def _await(process: subprocess.Popen[str], within: float, what: str, hint: str = "") -> None:
+def _wait_for_success(process: subprocess.Popen[str], timeout_s: float, activity: str, hint: str = "") -> None:
+    """Wait for a process to exit. Raise `Refusal`, naming the `activity`, if it fails or times out."""
     try:
-        out, errors = process.communicate(timeout=within)
+        stdout, stderr = process.communicate(timeout=timeout_s)
     except subprocess.TimeoutExpired:
-        raise Refusal(f"{what} did not end within {within:.0f} s.", "Try again.", ExitCode.BUILD_FAILED) from None
+        raise Refusal(
+            f"{activity} did not finish within {timeout_s:.0f} s.", "Try again.", ExitCode.BUILD_FAILED
+        ) from None
     finally:
         process.kill()
     if process.returncode:
-        lines = (errors.strip() or out.strip() or "no message").splitlines()
+        lines = (stderr.strip() or stdout.strip() or "no message").splitlines()
         lines = [line for line in lines if " - GET " in line][:1] or lines  # npm names the package before its advice
         raise Refusal(
-            f"{what} failed: {' '.join(lines[-3:])}",
-            f"{hint}The results are kept; `holdfast report` tries again.",
+            f"{activity} failed: {' '.join(lines[-3:])}",
+            f"{hint}The results are saved. Run `holdfast report` to try again.",
             ExitCode.BUILD_FAILED,
         )

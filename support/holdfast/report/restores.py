@@ -1,4 +1,4 @@
-"""The two figures of a restore drill: attached to its steps, read back for console, summary, first page and exports."""
+"""The duration (RTO) and data loss (RPO) of a backup restore test: attached to its steps, and read for reports."""
 
 from __future__ import annotations
 
@@ -15,57 +15,63 @@ from holdfast.verdicts.restore import Bounds, Verdict, span
 
 What = Literal["time", "loss"]
 
-_NAME = "What the restore cost"
-_TITLES = {"time": "until the copy took a write", "loss": "age of the oldest write that it lacks"}
+_ATTACHMENT_NAME = "What the restore cost"
+_TITLES = {"time": "time until the restored database accepted a write", "loss": "age of the oldest missing write"}
 
 
 @dataclass(frozen=True, slots=True)
 class RestoreFigure:
-    """In seconds."""
+    """The bounds and the limit of a restore's duration or data loss, in seconds. The field names are stored
+    in results.
+    """
 
     what: What
     least: float
-    most: float | None  # None: the copy never came, or nothing tells how far it reaches
+    most: float | None  # None if the restored database never became ready, or if its newest data cannot be dated
     promised: float
-    verdict: Verdict  # of its step: a small loss does not make up for an empty copy
+    verdict: Verdict  # the step's verdict: an empty database fails even if the measured loss is small
     remark: str = ""
     inferred_from: str = ""  # empty for a measured figure
 
     @classmethod
-    def of(cls, what: What, bounds: Bounds, promised: float, verdict: Verdict, remark: str = "") -> RestoreFigure:
+    def of(cls, kind: What, bounds: Bounds, limit: float, verdict: Verdict, remark: str = "") -> RestoreFigure:
+        """Create a measurement from its bounds, rounded to milliseconds."""
         most = None if bounds.most == inf else round(bounds.most, 3)
-        return cls(what, round(bounds.least, 3), most, float(promised), verdict, remark)
+        return cls(kind, round(bounds.least, 3), most, float(limit), verdict, remark)
 
     @property
     def title(self) -> str:
+        """The display name of the measured quantity."""
         return _TITLES[self.what]
 
     @property
     def bounds(self) -> Bounds:
+        """The lower and upper bound. A missing upper bound is infinite."""
         return Bounds(self.least, inf if self.most is None else self.most)
 
     @property
     def value(self) -> str:
-        """The bounds in words, marked if they are inferred."""
+        """The bounds as text, with a note if they were inferred rather than measured."""
         return mark_inferred(str(self.bounds), self.inferred_from)
 
     @property
     def line(self) -> str:
-        """For the console, below its scenario."""
+        """The line that the console prints for this measurement, below its scenario."""
         figure = f"{self.title}: {self.value}, promised {span(self.promised)}"
         return labelled("Restore", f"{figure}; {self.remark}" if self.remark else figure)
 
     @property
     def brief(self) -> str:
-        """For the console's closing table."""
+        """A short form for the console's final table, such as "back after 40 s"."""
         worst = f"over {span(self.least)}" if self.most is None else span(self.most)
         label = "back after" if self.what == "time" else "loses"
         return mark_inferred_briefly(f"{label} {worst}", self.inferred_from)
 
     def attach(self) -> None:
-        attach_json(_NAME, asdict(self))
+        """Attach this measurement to the running step as JSON."""
+        attach_json(_ATTACHMENT_NAME, asdict(self))
 
 
-def restores_of(told: Mapping[str, Any], results: Path) -> list[RestoreFigure]:
-    """Those of a stored result."""
-    return [RestoreFigure(**one) for one in read_attached(told, results, _NAME)]
+def restores_of(raw_result: Mapping[str, Any], results: Path) -> list[RestoreFigure]:
+    """Return the backup restore measurements that are attached to an Allure result."""
+    return [RestoreFigure(**fields) for fields in read_attached(raw_result, results, _ATTACHMENT_NAME)]

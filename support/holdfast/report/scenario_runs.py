@@ -36,6 +36,7 @@ def wrapped_by(wrapper: Wrapper) -> Iterator[None]:
 
 
 def _run_wrapped(scenario: Any, runner: Any) -> bool:
+    """Run a scenario through all registered wrappers, and return whether it failed. This replaces `Scenario.run`."""
     run: Run = partial(_behave_run, scenario)
     for wrapper in _wrappers:
         run = partial(wrapper, scenario, run)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from holdfast.base.catalogue import Part, document
 from holdfast.report.model import VERDICTS, Run, Verdict
+from holdfast.report.verdict import verdict_label
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,14 +40,22 @@ class ScriptResult:
         counts = Counter(verdicts)
         noun = "test" if self.tests else "promise"
         plural = "" if len(verdicts) == 1 else "s"
-        others = [f"{counts[verdict]} {verdict}" for verdict in VERDICTS if verdict != "kept" and counts[verdict]]
+        others = [
+            f"{counts[verdict]} {verdict_label(verdict)}"
+            for verdict in VERDICTS
+            if verdict != "kept" and counts[verdict]
+        ]
         return ", ".join([f"{counts['kept']} of {len(verdicts)} {noun}{plural} kept", *others])
 
 
 def script_results(parts: Sequence[Part], verdicts: Mapping[str, Verdict]) -> list[ScriptResult]:
-    """Return a result for each part that has a tag and at least one promise among `verdicts`."""
+    """Return the result of each test script that has at least one promise among `verdicts`.
+
+    `parts` are the sections of the teams' requirements documents. A section with a tag is a test script.
+    """
 
     def verdicts_of(part: Part) -> dict[str, Verdict]:
+        """Return the verdict of each promise that covers a script or test, by promise id."""
         return {promise: verdicts.get(promise, "not run") for promise in part.promises}
 
     results = []

@@ -20,7 +20,7 @@ from holdfast.report.redaction import redact
 
 @dataclass(frozen=True)
 class StoredFinding:
-    """What a result keeps of a finding."""
+    """The code and the text of a finding, as a result file stores them."""
 
     code: str
     text: str
@@ -51,7 +51,7 @@ def explanation_in_details(details: StatusDetails | None) -> Explanation:
 def explanation_in(stored: Mapping[str, Any]) -> Explanation:
     """Return the explanation of a stored result or step. An earlier release has stored only the message."""
     details = stored.get("statusDetails") or {}
-    return _stored_fields(details) or parse_message(str(details.get("message") or ""))
+    return _read_stored_explanation(details) or parse_message(str(details.get("message") or ""))
 
 
 def explanations_by_message(stored: Mapping[str, Any]) -> dict[str, Explanation]:
@@ -59,12 +59,12 @@ def explanations_by_message(stored: Mapping[str, Any]) -> dict[str, Explanation]
     explanations = {}
     for part in (*stored.get("steps", ()), stored):
         details = part.get("statusDetails") or {}
-        if explanation := _stored_fields(details):
+        if explanation := _read_stored_explanation(details):
             explanations[details["message"]] = explanation
     return explanations
 
 
-def _stored_fields(details: Mapping[str, Any]) -> Explanation | None:
+def _read_stored_explanation(details: Mapping[str, Any]) -> Explanation | None:
     """Return the explanation in a result's status details, or None if there is none that belongs to its message.
 
     Other tools also write and edit result files. The message alone is enough for a report.
@@ -79,7 +79,7 @@ def _stored_fields(details: Mapping[str, Any]) -> Explanation | None:
 
 
 def to_json(explanation: Explanation) -> dict[str, Any]:
-    """Return the fields that are not empty, without secrets."""
+    """Convert an explanation to a JSON object, with secrets masked and empty fields omitted."""
     document: dict[str, Any] = _map_strings(_as_document(redact_explanation(explanation)), redact)
     return document
 
@@ -89,30 +89,32 @@ def from_json(document: Mapping[str, Any]) -> Explanation:
     advice = document.get("advice", {})
     stop = document.get("stop")
 
-    def details(key: str) -> list[Detail]:
-        return [Detail(_text(item["label"]), item["text"]) for item in document.get(key, ())]
+    def read_details(key: str) -> list[Detail]:
+        return [Detail(_as_text(item["label"]), item["text"]) for item in document.get(key, ())]
 
-    def suggestions(key: str) -> tuple[Suggestion, ...]:
+    def read_suggestions(key: str) -> tuple[Suggestion, ...]:
         return tuple(
-            Suggestion(item["text"], _text(item["copy"]), [_text(code) for code in item["codes"]])
+            Suggestion(item["text"], _as_text(item["copy"]), [_as_text(code) for code in item["codes"]])
             for item in advice.get(key, ())
         )
 
     return Explanation(
         document.get("headline", ""),
         causes=document.get("causes", ()),
-        context=details("context"),
+        context=read_details("context"),
         observations=document.get("observations", ()),
-        details=details("details"),
+        details=read_details("details"),
         timeline=[
-            Sight(float(item["at"]), _text(item["text"]), item["after_gap"]) for item in document.get("timeline", ())
+            Sight(float(item["at"]), _as_text(item["text"]), item["after_gap"]) for item in document.get("timeline", ())
         ],
         remedies=document.get("remedies", ()),
-        notes=details("notes"),
-        advice=Advice(suggestions("changes"), _text(advice.get("prove", "")), suggestions("look_at")),
-        findings=[StoredFinding(_text(item["code"]), _text(item["text"])) for item in document.get("findings", ())],
+        notes=read_details("notes"),
+        advice=Advice(read_suggestions("changes"), _as_text(advice.get("prove", "")), read_suggestions("look_at")),
+        findings=[
+            StoredFinding(_as_text(item["code"]), _as_text(item["text"])) for item in document.get("findings", ())
+        ],
         blames_settings=document.get("blames_settings", False),
-        stop=RunStop(_text(stop["summary"]), stop["faults_ended"]) if stop else None,
+        stop=RunStop(_as_text(stop["summary"]), stop["faults_ended"]) if stop else None,
         known_defects=document.get("known_defects", ()),
         meanwhile=document.get("meanwhile", ()),
     )
@@ -139,18 +141,20 @@ def redact_explanation(explanation: Explanation, redact_text: Callable[[str], st
     )
 
 
-def _text(value: object) -> str:
+def _as_text(value: object) -> str:
     """Return a stored value as text, so that one of another type cannot fail later, in the middle of a report."""
     return "" if value is None else str(value)
 
 
 def _as_document(explanation: Explanation) -> dict[str, Any]:
+    """Convert an explanation to a dict without its empty fields. Secrets are not masked."""
     findings = [StoredFinding(finding.code, finding.text) for finding in explanation.findings]
     document = asdict(replace(explanation, findings=findings))
     return {name: value for name, value in document.items() if getattr(explanation, name)}
 
 
 def _map_strings(value: Any, change: Callable[[str], str]) -> Any:
+    """Return a copy of a JSON-like value with `change` applied to every string except the keys."""
     if isinstance(value, str):
         return change(value)
     if isinstance(value, dict):

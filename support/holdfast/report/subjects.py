@@ -1,4 +1,4 @@
-"""The subjects of a run by the names that their owner uses: "the database orders", "the website notes"."""
+"""Display names for the targets of a run, such as "the database orders". Results call a target a "subject"."""
 
 from __future__ import annotations
 
@@ -11,31 +11,45 @@ from holdfast.profiles.stores import KINDS
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """A whole system, or one store or website of it."""
+    """A target under test: a whole system, or one of its stores or websites."""
 
-    id: str  # as results and history have it, such as "orders of staging"; empty: the run named none
-    name: str  # for people; it has the profile only where two subjects would be confused
+    id: str  # as stored in results and history, such as "orders of staging"; empty if the run named no target
+    name: str  # for display; it includes the profile only if two targets would otherwise have the same name
     kind: str  # "system", "website", or the noun of a store, such as "database"
     entry: str  # its key in the profile; empty for a system
     profile: str
-    images: Sequence[str] = ()  # of its containers when the run began; empty: not recorded
+    images: Sequence[str] = ()  # its container images when the run began; empty if they were not recorded
 
 
 def named(folders: Mapping[str, str]) -> dict[str, Subject]:
-    """By id. `folders`: id -> a folder of features that was run for it, which says what kind of thing it is."""
-    plain = [_plain(subject, folder) for subject, folder in folders.items()]
-    alike, parted = Counter(one.name for one in plain), {one.profile for one in plain if one.entry}
-    found = {}
-    for one in plain:
-        told = f" of {one.profile}" if alike[one.name] > 1 else ""
-        whole = " as a whole" if not one.entry and one.profile in parted else ""
-        found[one.id] = replace(one, name=one.name + told + whole)
-    return found
+    """Return the targets by id, each with an unambiguous display name.
+
+    `folders` maps each target's id to a feature folder that was run against it, which determines its kind.
+    """
+    targets = [_parse_target(target_id, folder) for target_id, folder in folders.items()]
+    name_counts = Counter(target.name for target in targets)
+    profiles_with_entries = {target.profile for target in targets if target.entry}
+    by_id = {}
+    for target in targets:
+        name = target.name
+        if name_counts[name] > 1:
+            name += f" of {target.profile}"
+        if not target.entry and target.profile in profiles_with_entries:
+            name += " as a whole"
+        by_id[target.id] = replace(target, name=name)
+    return by_id
 
 
-def _plain(subject: str, folder: str) -> Subject:
-    entry, of, profile = subject.partition(" of ")  # as runner/subjects.py joins them
-    if not of:
-        return Subject(subject, subject or "the system", "system", "", subject)
-    kind = "website" if folder == "web" else KINDS[folder].section.noun if folder in KINDS else folder
-    return Subject(subject, f"the {kind}" if entry == kind else f"the {kind} {entry}", kind, entry, profile)
+def _parse_target(target_id: str, folder: str) -> Subject:
+    """Build a target from an id such as "orders of staging". The feature folder determines its kind."""
+    entry, separator, profile = target_id.partition(" of ")  # as runner/subjects.py joins them
+    if not separator:
+        return Subject(target_id, target_id or "the system", "system", "", target_id)
+    if folder == "web":
+        kind = "website"
+    elif folder in KINDS:
+        kind = KINDS[folder].section.noun
+    else:
+        kind = folder
+    name = f"the {kind}" if entry == kind else f"the {kind} {entry}"
+    return Subject(target_id, name, kind, entry, profile)

@@ -11,120 +11,152 @@ import httpx
 from holdfast.base.explanation import CHANGE, LOOK_AT
 from holdfast.report.changes import Change
 from holdfast.report.issues import Issue, shown_issues
-from holdfast.report.model import OF_STATUS, SIGNS, Run, headline, lost_of, restore_rows
+from holdfast.report.model import OF_STATUS, SIGNS, Run, headline, lost_of, restore_rows, verdict_with_symbol
 from holdfast.report.outages import figure_of
 from holdfast.report.redaction import readable, redact
 from holdfast.report.scripts import scripts_of_run
-from holdfast.report.verdict import Result
+from holdfast.report.verdict import Result, verdict_label
 
-_WITHIN_S = 10.0  # webhook timeout: a run does not wait long for a chat
-_ISSUES = 20  # that are shown: GitHub refuses a comment of more than 65,536 characters
-# Signs that mean something anywhere, an underscore that is not inside a word, and what begins a heading or a list.
+_WEBHOOK_TIMEOUT_S = 10.0  # a slow chat service must not hold up the run
+_MAX_ISSUES = 20  # GitHub rejects a comment of more than 65,536 characters
+# Markdown's special characters, an underscore that is not inside a word, and the start of a heading or a list.
 _MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#](?=#* )|(?<=^\d)[.)](?= )")
 
 
-def post(text: str, address: str) -> str:
-    """POSTs a text to a Slack-compatible webhook; returns the error, or "" on success.
+def post(text: str, url: str) -> str:
+    """POST a text to a Slack-compatible webhook. Return a description of the error, or "" on success.
 
     The URL is a secret, so no message contains it.
     """
     try:
-        answer = httpx.post(address, json={"text": text}, timeout=_WITHIN_S)
+        response = httpx.post(url, json={"text": text}, timeout=_WEBHOOK_TIMEOUT_S)
     except (httpx.HTTPError, httpx.InvalidURL) as error:
         return type(error).__name__
-    return "" if answer.is_success else f"it answered with {answer.status_code}"
+    return "" if response.is_success else f"the webhook returned HTTP {response.status_code}"
 
 
 def summary(run: Run, changes: Sequence[Change] = ()) -> str:
-    """The verdict, each issue with its cause and its fix, what each failure cost, what was skipped and has changed."""
-    red = shown_issues(run.verdict)
-    changed = [f"- {markdown(_whose(run, one.result) + one.words)}" for one in changes]
+    """Return a run's summary in Markdown: the verdict, issues and fixes, measurements, skips and changes."""
     blocks = [
         [f"**{headline(run.verdict)}**"],
-        [f"- {markdown(one.name)}: {_counts(run, one.id)}" for one in run.subjects.values()],
-        *([f"{markdown(line)}."] for line in run.verdict.stops),
-        [run.repeated] if run.repeated else [],
-        [f"- Mind: {markdown(one)}" for one in run.caveats],
-        *(block for one in red[:_ISSUES] for block in _issue(one, run)),
-        [f"The report has {len(red) - _ISSUES} more."] if len(red) > _ISSUES else [],
-        _table(("Failure", "Customers waited", "Promised", "In time", "Confirmed writes"), list(_costs(run))),
-        _table(("Restore of the backup", "Result", "Promised", "Verdict"), restore_rows(run)),
-        _table(("Test script", "Verdict", "Results"), list(_scripts(run))),
-        _skipped(run),
-        ["What has changed since the last run:", "", *changed] if changed else [],
+        [f"- {markdown(subject.name)}: {_format_counts(run, subject.id)}" for subject in run.subjects.values()],
     ]
+    for stop in run.verdict.stops:
+        blocks.append([f"{markdown(stop)}."])
+    if run.repeated:
+        blocks.append([run.repeated])
+    blocks.append([f"- Note: {markdown(caveat)}" for caveat in run.caveats])
+
+    issues = shown_issues(run.verdict)
+    for issue in issues[:_MAX_ISSUES]:
+        blocks.extend(_issue_blocks(issue, run))
+    if len(issues) > _MAX_ISSUES:
+        blocks.append([f"The report has {len(issues) - _MAX_ISSUES} more."])
+
+    blocks += [
+        _table_lines(
+            ("Failure", "Customers waited", "Promised", "In time", "Confirmed writes"), list(_outage_rows(run))
+        ),
+        _table_lines(("Restore of the backup", "Result", "Promised", "Verdict"), restore_rows(run)),
+        _table_lines(("Test script", "Verdict", "Results"), list(_script_rows(run))),
+        _skipped_lines(run),
+    ]
+    if changes:
+        items = [f"- {markdown(_target_prefix(run, change.result) + change.words)}" for change in changes]
+        blocks.append(["What has changed since the last run:", "", *items])
     return "\n\n".join("\n".join(block) for block in blocks if block) + "\n"
 
 
-def inert(words: str) -> str:
-    """Redacts text to one line and defuses mentions (@name), issue references (#12) and Markdown links."""
-    line = readable(" ".join(redact(words).split()))
-    return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a space without width
+def inert(text: str) -> str:
+    """Mask secrets, put the text on one line, and disable mentions (@name), references (#12) and Markdown links."""
+    line = readable(" ".join(redact(text).split()))
+    return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a zero-width space
 
 
-def _counts(run: Run, subject: str) -> str:
-    counts = ", ".join(f"{count} {verdict}" for verdict, count in run.counts(subject).items() if count)
+def _format_counts(run: Run, subject: str) -> str:
+    """Return how many of a target's promises have each verdict, such as "1 broken, 12 kept"."""
+    counts = ", ".join(f"{count} {verdict_label(verdict)}" for verdict, count in run.counts(subject).items() if count)
     return "; ".join(filter(None, [counts, run.uncounted(subject)]))
 
 
-def _whose(run: Run, result: Result) -> str:
-    return f"{name}: " if len(run.subjects) > 1 and (name := run.name_of(result)) else ""
+def _target_prefix(run: Run, result: Result) -> str:
+    """Return "<name of the result's target>: " if the run has several targets, and otherwise ""."""
+    name = run.name_of(result)
+    return f"{name}: " if name and len(run.subjects) > 1 else ""
 
 
-def _skipped(run: Run) -> list[str]:
-    """A line for each reason: a green run must not hide that a chosen scenario has dropped out."""
-    reasons: dict[str, dict[str, None]] = {}
-    for one in run.promises:
-        for result in (result for result in one.judged.results if result.status == "skipped" and result.message):
-            reasons.setdefault(_whose(run, result) + result.first_line, {})[one.promise.id] = None
-    return [f"- Skipped {markdown(', '.join(ids))}: {markdown(reason)}" for reason, ids in reasons.items()]
+def _skipped_lines(run: Run) -> list[str]:
+    """Return a list item for each skip reason, so that a passing run does not hide its skipped scenarios."""
+    ids_by_reason: dict[str, list[str]] = {}
+    for promised in run.promises:
+        for result in promised.judged.results:
+            if result.status == "skipped" and result.message:
+                ids = ids_by_reason.setdefault(_target_prefix(run, result) + result.first_line, [])
+                if promised.promise.id not in ids:
+                    ids.append(promised.promise.id)
+    return [f"- Skipped {markdown(', '.join(ids))}: {markdown(reason)}" for reason, ids in ids_by_reason.items()]
 
 
-def _issue(issue: Issue, run: Run) -> Iterator[list[str]]:
-    """Blocks of lines. What is to be copied is not indented, so that it can be copied from the file as well."""
-    first, advice = issue.results[0], issue.advice
+def _issue_blocks(issue: Issue, run: Run) -> Iterator[list[str]]:
+    """Yield the Markdown paragraphs for an issue, each as a list of lines.
+
+    Commands are not indented, so that they can also be copied from the raw file.
+    """
+    first = issue.results[0]
+    advice = issue.advice
     verdict = OF_STATUS[first.status]
-    yield [f"**{SIGNS[verdict]} {verdict.capitalize()}:** {markdown(_whose(run, first) + issue.words)}"]
-    faults = (f"When: {one}" for one in run.faults_behind(issue.results))
-    own = (f"{one.name} ({one.own})" for one in issue.results if one.own)
-    yield [f"- {markdown(line)}" for line in (*faults, *issue.causes, *own)]
-    for label, items in ((CHANGE, advice.changes), (LOOK_AT, advice.look_at)):
-        for item in items:
-            yield [f"{label}: {markdown(item.text)}", *_fenced(item.copy)]
-    yield ["Prove it:" if advice.changes else "Run it again:", *_fenced(advice.prove)] if advice.prove else []
+    title = markdown(_target_prefix(run, first) + issue.words)
+    yield [f"**{SIGNS[verdict]} {verdict_label(verdict).capitalize()}:** {title}"]
+    faults = [f"When: {fault}" for fault in run.faults_behind(issue.results)]
+    user_scenarios = [f"{result.name} ({result.own})" for result in issue.results if result.own]
+    yield [f"- {markdown(line)}" for line in (*faults, *issue.causes, *user_scenarios)]
+    for label, suggestions in ((CHANGE, advice.changes), (LOOK_AT, advice.look_at)):
+        for suggestion in suggestions:
+            yield [f"{label}: {markdown(suggestion.text)}", *_code_block(suggestion.copy)]
+    if advice.prove:
+        yield ["Prove it:" if advice.changes else "Run it again:", *_code_block(advice.prove)]
 
 
-def _fenced(lines: str) -> list[str]:
-    """Between more backticks than it has itself."""
-    fence = "`" * max(3, *(len(run) + 1 for run in re.findall("`*", lines)))
-    return [fence, readable(redact(lines)), fence] if lines else []
+def _code_block(code: str) -> list[str]:
+    """Return the lines of a fenced code block, or none for empty code. The fence is longer than any backticks in it."""
+    fence = "`" * max(3, *(len(backticks) + 1 for backticks in re.findall("`*", code)))
+    return [fence, readable(redact(code)), fence] if code else []
 
 
-def _costs(run: Run) -> Iterator[Sequence[str]]:
+def _outage_rows(run: Run) -> Iterator[Sequence[str]]:
+    """Yield a table row for each outage: the fault, the downtime, the limit, the verdict and the lost writes."""
     for check in run.checks:
-        whose, writes = _whose(run, check.result), lost_of(check.writes) if check.writes else ""
-        for one in check.outages:
-            limit = "no limit" if one.outage.promised is None else f"{one.outage.promised:g} s"
-            told = f"{SIGNS[one.verdict]} {one.verdict}" if one.verdict else ""
-            yield whose + one.named, figure_of(one.outage), limit, told, writes if one is check.outages[0] else ""
+        prefix = _target_prefix(run, check.result)
+        writes = lost_of(check.writes) if check.writes else ""
+        for failure in check.outages:
+            limit = "no limit" if failure.outage.promised is None else f"{failure.outage.promised:g} s"
+            verdict = verdict_with_symbol(failure.verdict) if failure.verdict else ""
+            writes_cell = writes if failure is check.outages[0] else ""
+            yield prefix + failure.named, figure_of(failure.outage), limit, verdict, writes_cell
         if writes and not check.outages:
-            yield whose + (check.fault or check.result.name), "not measured", "", "", writes
+            yield prefix + (check.fault or check.result.name), "not measured", "", "", writes
 
 
-def _scripts(run: Run) -> Iterator[Sequence[str]]:
+def _script_rows(run: Run) -> Iterator[Sequence[str]]:
     """Yield a table row for each test script of which the run selected something."""
     for subject in run.subjects.values():
         prefix = f"{subject.name}: " if len(run.subjects) > 1 else ""
         for script in scripts_of_run(run, subject.id):
             if script.verdict != "not run":
-                yield prefix + script.part.name, f"{SIGNS[script.verdict]} {script.verdict}", script.tally
+                yield prefix + script.part.name, verdict_with_symbol(script.verdict), script.tally
 
 
-def _table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
-    told = [heads, ["---"] * len(heads), *rows] if rows else []
-    return [f"| {' | '.join(markdown(cell) for cell in row)} |" for row in told]
+def _table_lines(headings: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
+    """Return the lines of a Markdown table, or an empty list if there are no rows."""
+    if not rows:
+        return []
+    lines = []
+    for row in (headings, ["---"] * len(headings), *rows):
+        cells = " | ".join(map(markdown, row))
+        lines.append(f"| {cells} |")
+    return lines
 
 
-def markdown(words: str) -> str:
-    """Words that GitHub's Markdown shows as they are."""
-    return html.escape(_MARKUP.sub(r"\\\g<0>", inert(words)), quote=False).replace("|", "&#124;")
+def markdown(text: str) -> str:
+    """Escape text so that GitHub's Markdown shows it literally. Secrets are masked."""
+    return html.escape(_MARKUP.sub(r"\\\g<0>", inert(text)), quote=False).replace("|", "&#124;")

@@ -1,7 +1,7 @@
-"""What a run says of the promises: kept, broken, not known or not checked, read from its results and from nothing else.
+"""Derives each promise's verdict from a run's results alone: kept, broken, inconclusive or not checked.
 
-A promise that was not checked never counts as kept, and one of which only some scenarios ran is kept in part only.
-Each counts once for every subject: a platform, or one database, cache or website of it.
+A promise that was not checked never counts as kept. If only some of its scenarios ran, it is "kept in part". Each
+promise counts once per target ("subject"): a platform, or one of its databases, caches or websites.
 """
 
 from __future__ import annotations
@@ -23,50 +23,55 @@ from holdfast.report.subjects import Subject, named
 
 State = Literal["kept", "kept in part", "broken", "not known", "not checked"]
 NOT_RUN = "was not run"
-RED = ("failed", "broken")  # statuses of results
-# What an owner reads of a promise, in this order; the first word is another one for several promises.
+RED = ("failed", "broken")  # Allure's statuses for a broken promise and for an inconclusive result
+# The phrases that complete "1 promise ...", in the order in which a summary lists them.
 STANDINGS = (
     "is kept",
     "is broken",
-    "could not be judged",
+    "is inconclusive",
     "is kept in part",
     "was skipped",
     NOT_RUN,
     "has no test yet",
 )
-PROMISE_PARAMETER = "promise"  # of a step that judges only one of the promises of its scenario
-AGAIN = "again"  # label of a red result: the command that runs it again, with its cluster and its profile
-LINE = 1000  # characters of one line of a message that summaries show; the result has all of it
+PROMISE_PARAMETER = "promise"  # the Allure parameter of a step that checks only one of its scenario's promises
+AGAIN = "again"  # the result label that holds the command to rerun a failure, with its cluster and profile
+LINE = 1000  # summaries cut a line after this many characters; the result has the full text
 _AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
-_SHAPE = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # the tags of which a store has one of each pair
+_TOPOLOGY_TAG = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # a store matches one tag of each pair
 _RECOVERY_STEP = "is complete again"  # the wait for all members, before their data is read
-_SEVERAL = {"is": "are", "was": "were", "has": "have"}
+_PLURAL_VERBS = {"is": "are", "was": "were", "has": "have"}
+
+
+def verdict_label(verdict: str) -> str:
+    """Return a verdict as it is shown to people. The value "not known", which exports use, reads "inconclusive"."""
+    return "inconclusive" if verdict == "not known" else verdict
 
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """One result of a run: how a scenario ended, or what broke around scenarios."""
+    """A parsed Allure result: how a scenario ended, or an error outside any scenario."""
 
     name: str
     status: str  # passed | failed | broken | skipped
     promises: Sequence[str]
     message: str = ""
     stop: int = 0  # milliseconds since 1970
-    folder: str = ""  # of its feature
-    subject: str = ""  # of whom it speaks
-    quick: bool = False  # whether it belongs to the quick and harmless ones
-    start: int = 0  # as `stop`
+    folder: str = ""  # the folder of its feature
+    subject: str = ""  # the id of the target under test
+    quick: bool = False  # tagged @smoke
+    start: int = 0  # milliseconds since 1970
     uuid: str = ""
-    harmful: bool = False  # whether it is one that breaks something
-    own: str = ""  # file and line, if it is a user's own scenario
+    harmful: bool = False  # tagged @disruptive or @destructive
+    own: str = ""  # the file and line of a user-written scenario; empty for a shipped one
     feature: str = ""
-    agreed: Mapping[str, str] = field(default_factory=dict)  # promise -> the limits that its profile has changed
-    history: str = ""  # what joins the results of one scenario over several runs
-    # Status and message by promise, where its steps have judged each of them alone and not all alike.
+    agreed: Mapping[str, str] = field(default_factory=dict)  # the limits that the profile overrides, by promise id
+    history: str = ""  # identifies the scenario across runs
+    # Status and message by promise id, if separate steps have checked the promises and one of the steps has failed.
     apart: Mapping[str, tuple[str, str]] = field(default_factory=dict)
-    whole: Result | None = field(default=None, compare=False, repr=False)  # of which this is one of the `findings`
-    again: str = ""  # the label AGAIN
-    shapes: frozenset[str] = frozenset()  # of the store that it is written for, such as "no_leader"
+    whole: Result | None = field(default=None, compare=False, repr=False)  # the result that this was split from
+    again: str = ""  # the command that reruns the scenario
+    shapes: frozenset[str] = frozenset()  # the store topologies that the scenario requires, such as "no_leader"
     # The fields of `message` and of the messages in `apart`. Earlier releases have not stored them.
     explanations: Mapping[str, Explanation] = field(default_factory=dict, compare=False, repr=False)
 
@@ -77,33 +82,39 @@ class Result:
 
     @property
     def explanation(self) -> Explanation:
-        """Why the result is red or skipped."""
+        """Why the scenario failed, was inconclusive or was skipped."""
         return self.explanations.get(self.message) or parse_message(self.message)
 
     def findings(self) -> list[Result]:
-        """Itself, or one result for each group of its promises that have fared alike."""
+        """Split this result into one for each group of promises with the same status and message.
+
+        Return just this result if its promises were not checked separately.
+        """
+        if not self.apart or not self.promises:
+            return [self]
         groups: dict[tuple[str, str], list[str]] = {}
-        for promise in self.promises if self.apart else ():
-            groups.setdefault(self.apart.get(promise, (self.status, self.message)), []).append(promise)
+        for promise in self.promises:
+            outcome = self.apart.get(promise, (self.status, self.message))
+            groups.setdefault(outcome, []).append(promise)
         return [
             replace(self, status=status, message=message, promises=ids, apart={}, whole=self)
             for (status, message), ids in groups.items()
-        ] or [self]
+        ]
 
     @property
     def page(self) -> str:
-        """Where the report shows it: the renderer's name for this result."""
+        """The id of this result's page in the Allure report, for use in links."""
         return str(md5(self.uuid))  # type: ignore[no-untyped-call]
 
     @property
     def first_line(self) -> str:
-        """What the owner reads first."""
+        """The first line of the failure message or skip reason, cut to `LINE` characters."""
         return next(iter(self.explanation.headline.splitlines()), "")[:LINE]
 
 
 @dataclass(frozen=True, slots=True)
 class Judged:
-    """One promise and what its scenarios said. `written`: how many scenarios the features have for it."""
+    """The results of one promise's scenarios. `written` is the number of scenarios that exist for it."""
 
     id: str
     written: int
@@ -112,7 +123,9 @@ class Judged:
 
     @property
     def state(self) -> State:
-        """One failed scenario breaks a promise; otherwise one that could not be judged leaves it unknown."""
+        """The promise's verdict. One failed scenario breaks it; otherwise one inconclusive scenario makes it
+        inconclusive.
+        """
         statuses = Counter(result.status for result in self.results)
         if statuses["failed"]:
             return "broken"
@@ -124,85 +137,106 @@ class Judged:
 
     @property
     def standing(self) -> str:
-        """The state in the owner's words: one of STANDINGS."""
-        told = {"kept": "is kept", "broken": "is broken", "not known": "could not be judged"}.get(self.state)
-        if told or not self.written:
-            return told or "has no test yet"
-        return "is kept in part" if self.state == "kept in part" else "was skipped" if self.results else NOT_RUN
+        """The verdict as a phrase that completes "1 promise ...", such as "is kept". It is one of `STANDINGS`."""
+        state = self.state
+        if state in ("kept", "broken", "not known"):
+            return f"is {verdict_label(state)}"
+        if not self.written:
+            return "has no test yet"
+        if state == "kept in part":
+            return "is kept in part"
+        return "was skipped" if self.results else NOT_RUN
 
     @property
     def why(self) -> str:
-        """The words behind a state that is not "kept"."""
-        told = [result.first_line for result in self.results if result.status != "passed" and result.message]
+        """The reason why the promise is not fully kept, or "" if it is."""
         if self.state == "not checked" and not self.written:
             return "no scenario is written for it"
-        ran = sum(result.status == "passed" for result in self.results)
-        part = [f"{ran} of {self.written} scenarios were run"] if self.state == "kept in part" else []
-        return "; ".join(dict.fromkeys(told + part)) or ("" if self.state == "kept" else "not run")
+        reasons = [result.first_line for result in self.results if result.status != "passed" and result.message]
+        if self.state == "kept in part":
+            passed = sum(result.status == "passed" for result in self.results)
+            reasons.append(f"{passed} of {self.written} scenarios were run")
+        default = "" if self.state == "kept" else "not run"
+        return "; ".join(dict.fromkeys(reasons)) or default
 
 
 @dataclass(frozen=True, slots=True)
 class RunVerdict:
-    """All promises after one run, each once for every subject, and what broke beside them."""
+    """The verdicts of a run, one for each promise and target, and the errors that belong to no promise."""
 
     judged: Sequence[Judged]
-    around: Sequence[Result] = field(default_factory=tuple)  # red results that belong to no promise
+    around: Sequence[Result] = field(default_factory=tuple)  # failures and errors that belong to no promise
 
     def count(self, *states: State) -> int:
-        """How many promises are in one of these states."""
-        return sum(one.state in states for one in self.judged)
+        """Return the number of promises that are in one of these states."""
+        return sum(judged.state in states for judged in self.judged)
 
     def of(self, promise: str) -> Judged:
-        """What was said of a promise for all subjects together: it is kept when it is kept for every one of them."""
-        own = [one for one in self.judged if one.id == promise]
-        return Judged(promise, sum(one.written for one in own), [result for one in own for result in one.results])
+        """Return a promise's results for all targets combined. It is kept only if it is kept for each of them."""
+        scenario_count = 0
+        results: list[Result] = []
+        for judged in self.judged:
+            if judged.id == promise:
+                scenario_count += judged.written
+                results.extend(judged.results)
+        return Judged(promise, scenario_count, results)
 
     @property
     def checked(self) -> int:
-        """Promises that were judged, for good or ill."""
+        """The number of promises that are kept, kept in part or broken."""
         return self.count("kept", "kept in part", "broken")
 
     @property
     def checks(self) -> list[Result]:
-        """The scenarios that were run for these promises, each once."""
-        return list({id(one.whole or one): one.whole or one for one in self.findings}.values())
+        """One result for each scenario that was run for these promises."""
+        originals = [result.whole or result for result in self.findings]
+        return list({id(result): result for result in originals}.values())
 
     @property
     def findings(self) -> list[Result]:
-        """The same, but a scenario that has judged its promises differently stands there once for each outcome."""
-        ran = [result for one in self.judged for result in one.results if result.status != "skipped"]
-        return list({id(result): result for result in ran}.values())
+        """The results that were not skipped. A scenario appears once for each different outcome of its promises."""
+        unique = {}
+        for judged in self.judged:
+            for result in judged.results:
+                if result.status != "skipped":
+                    unique[id(result)] = result
+        return list(unique.values())
 
     @property
     def green(self) -> bool:
-        """Something was checked, and nothing is broken or unknown."""
+        """Whether the run has passed: something was checked, and nothing has failed or is inconclusive."""
         return bool(self.checked) and not self.count("broken", "not known") and not self.around
 
     @property
     def complaint(self) -> str:
-        """Why it is not green; empty when it is."""
-        red = [
-            f"{one.id}{f' for {one.subject}' if len(self.subjects) > 1 else ''} {one.state}: {one.why}"
-            for one in self.judged
-            if one.state in ("broken", "not known")
-        ]
-        red += [f"{result.name}: {result.first_line}" for result in self.around]
-        return "\n".join(red) or ("" if self.checked else "no promise was checked")
+        """The reasons why the run has not passed, one per line, or "" if it has."""
+        lines = []
+        for judged in self.judged:
+            if judged.state in ("broken", "not known"):
+                target = f" for {judged.subject}" if len(self.subjects) > 1 else ""
+                lines.append(f"{judged.id}{target} {verdict_label(judged.state)}: {judged.why}")
+        lines += [f"{result.name}: {result.first_line}" for result in self.around]
+        if not lines and not self.checked:
+            return "no promise was checked"
+        return "\n".join(lines)
 
     @property
     def subjects(self) -> list[str]:
-        """Of whom it speaks."""
-        return list(dict.fromkeys(one.subject for one in self.judged))
+        """The ids of the targets under test."""
+        return list(dict.fromkeys(judged.subject for judged in self.judged))
 
     @property
     def named(self) -> dict[str, Subject]:
-        """The same by id, with their plain names."""
-        folders = {one.subject: result.folder for one in reversed(self.judged) for result in one.results}
+        """The targets under test with their display names, by id."""
+        folders = {}
+        for judged in reversed(self.judged):
+            for result in judged.results:
+                folders[judged.subject] = result.folder
         return named({subject: folders.get(subject, "") for subject in self.subjects})
 
     @property
     def stops(self) -> list[str]:
-        """What has stopped the run and how its faults were ended, for each scenario that was under way."""
+        """Messages that say which stop condition aborted the run, and whether the active faults were reverted."""
         summaries = []
         for result in (*self.checks, *self.around):
             if stop := result.explanation.stop:
@@ -210,166 +244,224 @@ class RunVerdict:
         return list(dict.fromkeys(summaries))
 
     def lines(self) -> list[str]:
-        """The result in words, the same on the console and in the report: a line for each subject, and for a stop."""
+        """Return the summary for the console and the report: a line for each target, then any reasons for a stop."""
         if len(self.subjects) > 1:
-            parts = {name: RunVerdict([one for one in self.judged if one.subject == name]) for name in self.subjects}
-            names = self.named
-            return [*(f"{names[one].name}: {part.lines()[0]}" for one, part in parts.items()), *self.stops]
+            lines = []
+            for subject_id, subject in self.named.items():
+                target_verdict = RunVerdict([judged for judged in self.judged if judged.subject == subject_id])
+                lines.append(f"{subject.name}: {target_verdict.lines()[0]}")
+            return [*lines, *self.stops]
+
         checks = self.checks
-        quick = bool(checks) and all(one.quick for one in checks)
-        green = sum(one.status == "passed" for one in checks)
-        word = "check is" if len(checks) == 1 else "checks are"
-        ran = f"{green} of {len(checks)} {'quick ' if quick else ''}{word} green" if checks else "no check was run"
-        # Quick checks keep few promises whole: how many says nothing of the platform.
-        told = tally([one.standing for one in self.judged if not (quick and one.standing == "is kept")])
-        return ["; ".join(filter(None, [ran, told])), *self.stops]
+        standings = [judged.standing for judged in self.judged]
+        line = "no check was run"
+        if checks:
+            checks_are = "check is" if len(checks) == 1 else "checks are"
+            if all(result.quick for result in checks):
+                checks_are = f"quick {checks_are}"
+                # Smoke tests cover few promises in full, so the number of kept ones says nothing about the platform.
+                standings = [standing for standing in standings if standing != "is kept"]
+            passed = sum(result.status == "passed" for result in checks)
+            line = f"{passed} of {len(checks)} {checks_are} green"
+        if standings:
+            line += f"; {tally(standings)}"
+        return [line, *self.stops]
 
 
 def tally(standings: Sequence[str]) -> str:
-    """How many promises stand how: "60 promises are kept, 2 are broken"."""
+    """Count verdict phrases such as "is kept", and return a text like "60 promises are kept, 2 are broken"."""
     counts = Counter(standings)
-    told: list[str] = []
-    for standing in (one for one in STANDINGS if counts[one]):
-        first, rest = standing.split(" ", 1)
-        verb = first if counts[standing] == 1 else _SEVERAL.get(first, first)
-        noun = "" if told else " promise" if counts[standing] == 1 else " promises"
-        told.append(f"{counts[standing]}{noun} {verb} {rest}")
-    return ", ".join(told)
+    clauses: list[str] = []
+    for standing in STANDINGS:
+        count = counts[standing]
+        if not count:
+            continue
+        verb, rest = standing.split(" ", 1)
+        noun = "promise"
+        if count > 1:
+            noun, verb = "promises", _PLURAL_VERBS[verb]
+        clauses.append(f"{count} {verb} {rest}" if clauses else f"{count} {noun} {verb} {rest}")
+    return ", ".join(clauses)
 
 
 def read_results(folder: Path) -> list[Result]:
-    """The results of a run's folder, in the order in which they ended; of a scenario that was run again the last."""
-    return [result_of(told) for told in last_told(folder)]
+    """Return the last attempt of each scenario in a results folder, ordered by end time."""
+    return [result_of(raw_result) for raw_result in last_told(folder)]
 
 
 def last_told(folder: Path) -> list[dict[str, Any]]:
-    """The same as they are written. What is skipped the next time stays as it was."""
-    told = [json.loads(file.read_text(encoding="utf-8")) for file in folder.glob("*-result.json")]
-    last: dict[Any, dict[str, Any]] = {}
-    for number, result in enumerate(sorted(told, key=_ended)):
-        scenario = result.get("historyId", number)
-        if scenario not in last or result["status"] != "skipped":
-            last[scenario] = result
-    return sorted(last.values(), key=_ended)
+    """Return the Allure JSON of each scenario's last attempt, ordered by end time.
+
+    A skipped attempt does not replace an earlier result.
+    """
+    latest: dict[Any, dict[str, Any]] = {}
+    for index, raw_result in enumerate(_read_all_attempts(folder)):
+        scenario = raw_result.get("historyId", index)
+        if scenario not in latest or raw_result["status"] != "skipped":
+            latest[scenario] = raw_result
+    return sorted(latest.values(), key=_end_time_key)
 
 
 def red_attempts(folder: Path) -> dict[str, list[Result]]:
-    """By `Result.history`, the red results that a later attempt has replaced, in their order."""
-    told = [json.loads(file.read_text(encoding="utf-8")) for file in folder.glob("*-result.json")]
-    found: dict[str, list[Result]] = {}
-    for result in map(result_of, sorted(told, key=_ended)):
+    """Return the failed or inconclusive attempts that a later attempt has replaced, by history id, oldest first."""
+    attempts_by_id: dict[str, list[Result]] = {}
+    for result in map(result_of, _read_all_attempts(folder)):
         if result.history and result.status != "skipped":
-            found.setdefault(result.history, []).append(result)
-    return {history: [one for one in same[:-1] if one.status in RED] for history, same in found.items()}
+            attempts_by_id.setdefault(result.history, []).append(result)
+    replaced = {}
+    for history_id, attempts in attempts_by_id.items():
+        replaced[history_id] = [attempt for attempt in attempts[:-1] if attempt.status in RED]
+    return replaced
 
 
-def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iterable[Result]) -> RunVerdict:
-    """The verdict over these promises for every subject of which a result speaks.
+def _read_all_attempts(folder: Path) -> list[dict[str, Any]]:
+    """Return the JSON of every Allure result in a folder, ordered by end time."""
+    raw_results = [json.loads(file.read_text(encoding="utf-8")) for file in folder.glob("*-result.json")]
+    return sorted(raw_results, key=_end_time_key)
 
-    `promises`: id -> folder of features; a folder that was run for nobody does not count. `written` says how many
-    scenarios the features have for each. A user's own scenario without an id of its folder is a promise in itself.
+
+def judge(
+    promise_folders: Mapping[str, str], scenario_counts: Mapping[str, int], results: Iterable[Result]
+) -> RunVerdict:
+    """Return the verdict of each promise for every target that the results mention.
+
+    Both mappings are keyed by promise id. Promises whose feature folder was not run against any target are left out.
+    A user-written scenario that has no promise id from its own folder counts as a promise in itself.
     """
-    ended = list(results)
-    alone = [one for one in ended if one.own and one.folder not in map(promises.get, one.promises)]
-    ended = [one for one in ended if one not in alone]
-    seen = sorted({(one.folder, one.subject) for one in ended if one.promises and _speaks(one)})
-    pairs = [(promise, subject) for folder, subject in seen for promise, home in promises.items() if home == folder]
-    found: dict[tuple[str, str], list[Result]] = {pair: [] for pair in pairs}
-    around: list[Result] = []
-    for result in (finding for one in ended for finding in one.findings()):
-        known = [(promise, result.subject) for promise in result.promises if (promise, result.subject) in found]
-        for pair in known:
-            found[pair].append(result)
-        if not known and result.status not in ("passed", "skipped"):
-            around.append(result)
-    judged = [_for_its_shape(Judged(one, written.get(one, 0), own, subject)) for (one, subject), own in found.items()]
-    alone.sort(key=lambda one: (one.subject, one.feature, one.start))
-    return RunVerdict([*judged, *(Judged(one.own, 1, [one], one.subject) for one in alone if _speaks(one))], around)
+    standalone = []
+    catalogued = []
+    for result in results:
+        if result.own and result.folder not in map(promise_folders.get, result.promises):
+            standalone.append(result)
+        else:
+            catalogued.append(result)
+
+    tested = {(result.folder, result.subject) for result in catalogued if result.promises and _is_applicable(result)}
+    grouped: dict[tuple[str, str], list[Result]] = {}  # by promise id and target id
+    for folder, subject in sorted(tested):
+        for promise, promise_folder in promise_folders.items():
+            if promise_folder == folder:
+                grouped[promise, subject] = []
+
+    other_errors = []
+    for result in catalogued:
+        for part in result.findings():
+            promise_ids = [promise for promise in part.promises if (promise, part.subject) in grouped]
+            for promise in promise_ids:
+                grouped[promise, part.subject].append(part)
+            if not promise_ids and part.status not in ("passed", "skipped"):
+                other_errors.append(part)
+
+    verdicts = []
+    for (promise, subject), promise_results in grouped.items():
+        judged = Judged(promise, scenario_counts.get(promise, 0), promise_results, subject)
+        verdicts.append(_without_other_topologies(judged))
+    standalone.sort(key=lambda result: (result.subject, result.feature, result.start))
+    verdicts += [Judged(result.own, 1, [result], result.subject) for result in standalone if _is_applicable(result)]
+    return RunVerdict(verdicts, other_errors)
 
 
 def shapes_in(tags: Iterable[str]) -> frozenset[str]:
-    """The shapes of a store that these tags ask for."""
-    return frozenset(tag.rpartition(".")[2] for tag in map(str, tags) if _SHAPE.fullmatch(tag))
+    """Return the store topologies that these @needs tags require, such as "leader" or "no_failover"."""
+    return frozenset(tag.rpartition(".")[2] for tag in map(str, tags) if _TOPOLOGY_TAG.fullmatch(tag))
 
 
-def opposites(shapes: Iterable[str]) -> set[str]:
-    """The shapes that a store with these cannot have."""
-    return {shape.removeprefix("no_") if shape.startswith("no_") else f"no_{shape}" for shape in shapes}
+def opposites(topologies: Iterable[str]) -> set[str]:
+    """Return the opposite of each store topology: "no_leader" for "leader", and the reverse."""
+    return {name.removeprefix("no_") if name.startswith("no_") else f"no_{name}" for name in topologies}
 
 
-def _for_its_shape(judged: Judged) -> Judged:
-    """Without the scenarios for stores of another shape than those that ran: they are no part of its promise."""
-    others = opposites(shape for one in judged.results if one.status != "skipped" for shape in one.shapes)
-    own = [one for one in judged.results if one.status != "skipped" or others.isdisjoint(one.shapes)]
-    return replace(judged, written=judged.written - (len(judged.results) - len(own)), results=own)
+def _without_other_topologies(judged: Judged) -> Judged:
+    """Drop a promise's skipped scenarios that require the opposite store topology to those that ran.
+
+    They cannot apply to this store, so they must not make the promise "kept in part".
+    """
+    excluded: set[str] = set()
+    for result in judged.results:
+        if result.status != "skipped":
+            excluded |= opposites(result.shapes)
+    relevant = [result for result in judged.results if result.status != "skipped" or excluded.isdisjoint(result.shapes)]
+    dropped_count = len(judged.results) - len(relevant)
+    return replace(judged, written=judged.written - dropped_count, results=relevant)
 
 
-def _speaks(result: Result) -> bool:
-    """Whether it was run for a subject: scenarios of a folder that is not delivered are skipped, without a subject."""
+def _is_applicable(result: Result) -> bool:
+    """Return whether a scenario ran or had a target. Those of a system that is not deployed are skipped without one."""
     return bool(result.subject) or result.status != "skipped"
 
 
-def _ended(told: Mapping[str, Any]) -> tuple[int, str]:
-    return int(told.get("stop", 0)), str(told["name"])
+def _end_time_key(raw_result: Mapping[str, Any]) -> tuple[int, str]:
+    """Return a key that sorts Allure results by end time, and then by name."""
+    return int(raw_result.get("stop", 0)), str(raw_result["name"])
 
 
-def result_of(told: Mapping[str, Any]) -> Result:
-    """What a result says, as it is written."""
-    labels = [(label["name"], label.get("value", "")) for label in told.get("labels", [])]  # Allure omits ""
+def result_of(raw_result: Mapping[str, Any]) -> Result:
+    """Parse the JSON of an Allure result."""
+    labels = [(label["name"], label.get("value", "")) for label in raw_result.get("labels", [])]  # Allure omits ""
     promises = sorted({value for name, value in labels if name == "requirement"})
-    message = str(told.get("statusDetails", {}).get("message", ""))
-    filed = dict(labels)
+    message = str(raw_result.get("statusDetails", {}).get("message", ""))
+    label_values = dict(labels)
     return Result(
-        str(told["name"]),
-        str(told["status"]),
+        str(raw_result["name"]),
+        str(raw_result["status"]),
         promises,
         message,
-        int(told.get("stop", 0)),
-        folder=str(filed.get("epic", "")),
-        subject=str(filed.get("subject", "")),
+        int(raw_result.get("stop", 0)),
+        folder=str(label_values.get("epic", "")),
+        subject=str(label_values.get("subject", "")),
         quick=("tag", "smoke") in labels,
-        start=int(told.get("start", 0)),
-        uuid=str(told.get("uuid", "")),
+        start=int(raw_result.get("start", 0)),
+        uuid=str(raw_result.get("uuid", "")),
         harmful=("tag", "disruptive") in labels or ("tag", "destructive") in labels,
-        own=str(filed.get("own", "")),
-        feature=str(filed.get("feature", "")),
-        agreed=dict(_AGREED.findall(str(told.get("description", "")))),
-        history=str(told.get("historyId", "")),
-        apart={} if explanation_in(told).stop else _apart(told.get("steps", ())),
-        again=str(filed.get(AGAIN, "")),
+        own=str(label_values.get("own", "")),
+        feature=str(label_values.get("feature", "")),
+        agreed=dict(_AGREED.findall(str(raw_result.get("description", "")))),
+        history=str(raw_result.get("historyId", "")),
+        apart={} if explanation_in(raw_result).stop else _outcomes_by_promise(raw_result.get("steps", ())),
+        again=str(label_values.get(AGAIN, "")),
         shapes=shapes_in(tag for name, tag in labels if name == "tag"),
-        explanations=explanations_by_message(told),
+        explanations=explanations_by_message(raw_result),
     )
 
 
 def promises_of_step(step: Mapping[str, Any]) -> list[str]:
-    """Empty unless its scenario serves several."""
-    return [one["value"] for one in step.get("parameters", ()) if one["name"] == PROMISE_PARAMETER]
+    """Return the promise ids that a step is marked with. Steps are marked only if their scenario tests several."""
+    return [parameter["value"] for parameter in step.get("parameters", ()) if parameter["name"] == PROMISE_PARAMETER]
 
 
-def _apart(steps: Sequence[Mapping[str, Any]]) -> dict[str, tuple[str, str]]:
-    """What the steps of a scenario with a red step say of each promise; one that they have not reached is left out."""
-    own: dict[str, list[Mapping[str, Any]]] = {}
-    for step in steps if any(one.get("status") in RED for one in steps) else ():
+def _outcomes_by_promise(steps: Sequence[Mapping[str, Any]]) -> dict[str, tuple[str, str]]:
+    """Return the status and message of each promise that a scenario's steps check separately, by promise id.
+
+    The result is empty unless a step failed or was inconclusive. Promises whose steps were not reached are left out.
+    """
+    if not any(step.get("status") in RED for step in steps):
+        return {}
+    steps_by_promise: dict[str, list[Mapping[str, Any]]] = {}
+    for step in steps:
         for promise in promises_of_step(step):
-            own.setdefault(promise, []).append(step)
-    found = {}
-    for promise, judging in own.items():
-        decisive = judging[-1:] if _is_unread_after_outage(judging, steps) else judging
-        if red := [step for status in RED for step in decisive if step.get("status") == status]:
-            found[promise] = (str(red[0]["status"]), str(red[0].get("statusDetails", {}).get("message", "")))
-        elif all(one.get("status") == "passed" for one in judging):
-            found[promise] = ("passed", "")
-    return found
+            steps_by_promise.setdefault(promise, []).append(step)
+    outcomes = {}
+    for promise, promise_steps in steps_by_promise.items():
+        decisive = promise_steps[-1:] if _is_unread_after_outage(promise_steps, steps) else promise_steps
+        if red_steps := [step for step in decisive if step.get("status") in RED]:
+            worst = min(red_steps, key=lambda step: RED.index(step["status"]))
+            outcomes[promise] = (str(worst["status"]), str(worst.get("statusDetails", {}).get("message", "")))
+        elif all(step.get("status") == "passed" for step in promise_steps):
+            outcomes[promise] = ("passed", "")
+    return outcomes
 
 
-def _is_unread_after_outage(judging: Sequence[Mapping[str, Any]], steps: Sequence[Mapping[str, Any]]) -> bool:
+def _is_unread_after_outage(promise_steps: Sequence[Mapping[str, Any]], steps: Sequence[Mapping[str, Any]]) -> bool:
     """Return whether a promise's data could not be read because of an outage that has broken another promise.
 
     The failed wait for recovery then repeats that outage, and is no evidence of lost data.
     """
-    failed = [step for step in judging if step.get("status") == "failed"]
-    if len(failed) != 1 or _RECOVERY_STEP not in failed[0].get("name", "") or judging[-1].get("status") != "broken":
+    failed = [step for step in promise_steps if step.get("status") == "failed"]
+    if (
+        len(failed) != 1
+        or _RECOVERY_STEP not in failed[0].get("name", "")
+        or promise_steps[-1].get("status") != "broken"
+    ):
         return False
     earlier = steps[: steps.index(failed[0])]
     return any(step.get("status") == "failed" and promises_of_step(step) for step in earlier)

@@ -10,27 +10,37 @@ from typing import Any
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.verdicts.ledger import LedgerVerdict
 
-_NAME = "Writes confirmed and lost"
+_ATTACHMENT_NAME = "Writes confirmed and lost"
 
 
 @dataclass(frozen=True, slots=True)
 class Writes:
-    """Of one scenario."""
+    """The number of confirmed writes in one scenario, and how many of them were lost."""
 
     confirmed: int
-    lost: int  # at the place that lacks most
+    lost: int  # on the member or endpoint that lacks the most
 
 
-def attach_writes(places: Sequence[LedgerVerdict]) -> None:
-    """Attaches what was read back at these places to the running step."""
-    attach_json(_NAME, {one.place: asdict(Writes(one.confirmed, len(one.lost))) for one in places})
+def attach_writes(ledgers: Sequence[LedgerVerdict]) -> None:
+    """Attach the counts of confirmed and lost writes to the running step, for each place that they were read from."""
+    attach_json(
+        _ATTACHMENT_NAME, {ledger.place: asdict(Writes(ledger.confirmed, len(ledger.lost))) for ledger in ledgers}
+    )
 
 
-def writes_of(told: Mapping[str, Any], results: Path) -> Writes | None:
-    """Of a stored result; None where nothing was read back, or the step that did could not judge it."""
-    found: list[Writes] = []
-    for step in (one for one in told.get("steps", ()) if one.get("status") in ("passed", "failed")):
-        # A step that waits reads a place again and again.
-        last = {place: one for read in read_attached(step, results, _NAME) for place, one in read.items()}
-        found += [Writes(**one) for one in last.values()]
-    return Writes(max(one.confirmed for one in found), max(one.lost for one in found)) if found else None
+def writes_of(raw_result: Mapping[str, Any], results: Path) -> Writes | None:
+    """Return the highest counts of confirmed and lost writes in an Allure result.
+
+    Return None if no step read the writes back, or if that step was inconclusive.
+    """
+    counts: list[Writes] = []
+    for step in raw_result.get("steps", ()):
+        if step.get("status") not in ("passed", "failed"):
+            continue
+        latest_by_place: dict[str, Any] = {}  # a polling step reads each place several times
+        for reading in read_attached(step, results, _ATTACHMENT_NAME):
+            latest_by_place.update(reading)
+        counts += [Writes(**fields) for fields in latest_by_place.values()]
+    if not counts:
+        return None
+    return Writes(max(count.confirmed for count in counts), max(count.lost for count in counts))

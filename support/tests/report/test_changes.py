@@ -142,7 +142,7 @@ def test_each_way_in_has_a_trend_of_its_own(run):
 
 
 def test_the_file_does_not_grow_without_end(run, tmp_path, monkeypatch):
-    monkeypatch.setattr(changes, "_SCENARIOS", 1)
+    monkeypatch.setattr(changes, "_MAX_SCENARIOS", 1)
     for name in ("oldest", "older", *["killed"] * 14):
         words(run(name=name))
     kept = json.loads((tmp_path / "latest" / changes.FILE).read_text())["scenarios"]

@@ -11,8 +11,8 @@ from xml.etree import ElementTree
 import pytest
 
 from holdfast.report.charts import (
-    _INKS,
-    _PROBES,
+    _COLOURS,
+    _PROBE_COLOURS,
     FAIL,
     INFO,
     OK,
@@ -109,7 +109,7 @@ def test_it_counts_the_attempts_of_each_probe(svg: str) -> None:
 def test_every_ink_follows_the_page(svg: str) -> None:
     assert "prefers-color-scheme:dark" in svg
     drawing = re.sub(r"<style>svg.*?</style>", "", svg)
-    for light, _ in (*_INKS.values(), *_PROBES):
+    for light, _ in (*_COLOURS.values(), *_PROBE_COLOURS):
         assert light not in drawing
 
 

@@ -163,13 +163,13 @@ def test_earlier_runs_show_as_history_and_rendering_twice_is_no_second_run(page_
 def test_the_renderer_that_waits_is_used_and_one_that_has_died_is_replaced(
     run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(report, "_WAITING", {})
+    monkeypatch.setattr(report, "_IDLE_RENDERERS", {})
     (results := tmp_path / "results").mkdir()
     shutil.copy(next(run.folder.glob("results/*-result.json")), results)
     home = report.install()
     for dies in (False, True):
         report.prepare()
-        waiting = report._WAITING[home]
+        waiting = report._IDLE_RENDERERS[home]
         if dies:
             waiting.kill()
             waiting.wait()
@@ -253,7 +253,7 @@ def test_no_results_are_refused(tmp_path: Path) -> None:
 @pytest.mark.process
 def test_a_missing_extra_is_refused_with_its_remedy(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(toolchain, "NODE", replace(toolchain.NODE, in_extra="not/there"))
-    monkeypatch.setattr(report, "_node", report._node.__wrapped__)
+    monkeypatch.setattr(report, "_find_node", report._find_node.__wrapped__)
     monkeypatch.delenv("UV", raising=False)
     for name in ("PATH", "HOLDFAST_CACHE", "XDG_DATA_HOME"):
         monkeypatch.setenv(name, str(tmp_path / "nothing"))
@@ -266,7 +266,7 @@ def test_a_missing_extra_is_refused_with_its_remedy(monkeypatch: pytest.MonkeyPa
 def test_an_install_that_fails_says_so_and_is_tried_again(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("HOLDFAST_CACHE", str(tmp_path))
     npm = tmp_path / "npm.js"
-    monkeypatch.setattr(report, "_npm", lambda: npm)
+    monkeypatch.setattr(report, "_find_npm", lambda: npm)
     npm.write_text("console.error('npm error network: no route'); process.exit(1)")
     with pytest.raises(Refusal, match="npm error network: no route") as refused:
         report.install()

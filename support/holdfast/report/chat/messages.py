@@ -13,34 +13,40 @@ from holdfast.report.outages import Failure, length_of, promise_of
 from holdfast.report.summary import inert
 from holdfast.report.verdict import RunVerdict
 
-_SHOWN = 10  # issues, and failures: Slack cuts a long message off
+_MAX_ITEMS = 10  # per list, because Slack truncates long messages
 _LOOKALIKES = str.maketrans("*~`", "\u2217\u223c'")
 
 
 def outcome(verdict: RunVerdict, failures: Sequence[Failure]) -> str:
-    """The verdict, each issue with its cause, and how long every failure kept customers waiting."""
-    red = [_issue(one) for one in (*issues(verdict, "failed"), *issues(verdict, "broken"))]
-    longest = sorted(failures, key=lambda one: -one.outage.least)
-    waits = [f"• {text(one.named)}: {length_of(one.outage)} ({promise_of(one.outage)})" for one in longest]
-    parts = [
-        [f"*{headline(verdict)}*", *(f"{text(line)}." for line in verdict.lines())],
-        _first_of(red),
-        ["*Customers waited*", *_first_of(waits)] if waits else [],
-    ]
-    return "\n\n".join("\n".join(part) for part in parts if part)
+    """Return the chat message for a finished run: its verdict, each issue with its cause, and the downtimes."""
+    issue_items = [_format_issue(issue) for issue in (*issues(verdict, "failed"), *issues(verdict, "broken"))]
+    outage_items = []
+    for failure in sorted(failures, key=lambda failure: -failure.outage.least):
+        outage_items.append(f"• {text(failure.named)}: {length_of(failure.outage)} ({promise_of(failure.outage)})")
+    blocks = [[f"*{headline(verdict)}*", *(f"{text(line)}." for line in verdict.lines())]]
+    if issue_items:
+        blocks.append(_truncate_list(issue_items))
+    if outage_items:
+        blocks.append(["*Customers waited*", *_truncate_list(outage_items)])
+    return "\n\n".join("\n".join(block) for block in blocks)
 
 
-def _issue(issue: Issue) -> str:
+def _format_issue(issue: Issue) -> str:
+    """Format an issue as a bullet point, with its causes and suggested fixes indented below it."""
     lines = [*issue.causes, *(shortened(Detail(CHANGE, change.text).inline()) for change in issue.advice.changes)]
     return "\n".join([f"• {text(issue.words)}", *(f"    {text(line)}" for line in lines)])
 
 
-def text(words: str) -> str:
-    """Escapes text so that it causes no formatting, links or mentions."""
-    plain = re.sub(r"(?<![^\W_])_", "\uff3f", inert(words).translate(_LOOKALIKES))  # italics begin before a word
+def text(raw: str) -> str:
+    """Escape text for Slack, so that it causes no formatting, links or mentions."""
+    plain = inert(raw).translate(_LOOKALIKES)
+    plain = re.sub(r"(?<![^\W_])_", "\uff3f", plain)  # an underscore before a word would start italics
     return html.escape(plain, quote=False)
 
 
-def _first_of(lines: Sequence[str]) -> list[str]:
-    more = [f"The report has {len(lines) - _SHOWN} more."] if len(lines) > _SHOWN else []
-    return [*lines[:_SHOWN], *more]
+def _truncate_list(items: Sequence[str]) -> list[str]:
+    """Return the first `_MAX_ITEMS` items, followed by a line that counts any others."""
+    lines = list(items[:_MAX_ITEMS])
+    if len(items) > _MAX_ITEMS:
+        lines.append(f"The report has {len(items) - _MAX_ITEMS} more.")
+    return lines

@@ -16,34 +16,35 @@ from holdfast.base.files import write_whole
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import redact
 
-_NOTE = ".faults"  # ends the name of such a note
-_EVERY_S = 0.2  # seconds between two looks
+_NOTE_SUFFIX = ".faults"
+_POLL_INTERVAL_S = 0.2
 
 
-def note(words: str) -> None:
-    """Writes a note to be forwarded; repeated notes are sent once."""
-    write_whole(results_dir() / f"{hashlib.sha256(words.encode()).hexdigest()}{_NOTE}", redact(words))
+def note(message: str) -> None:
+    """Queue a chat message as a file in the results folder. Identical messages are sent only once."""
+    write_whole(results_dir() / f"{hashlib.sha256(message.encode()).hexdigest()}{_NOTE_SUFFIX}", redact(message))
 
 
 @contextmanager
-def passed_on(results: Path, tell: Callable[[str], object]) -> Iterator[None]:
-    """Calls `tell` with each note that appears in the results folder while the block runs."""
-    seen, over = set(results.glob(f"*{_NOTE}")), threading.Event()
+def passed_on(results: Path, send: Callable[[str], object]) -> Iterator[None]:
+    """Call `send` with each chat message that is queued in the results folder while the block runs."""
+    handled = set(results.glob(f"*{_NOTE_SUFFIX}"))
+    stopped = threading.Event()
 
-    def look() -> None:
-        for file in sorted(set(results.glob(f"*{_NOTE}")) - seen):
-            seen.add(file)
-            tell(file.read_text(encoding="utf-8"))
+    def send_new_notes() -> None:
+        for file in sorted(set(results.glob(f"*{_NOTE_SUFFIX}")) - handled):
+            handled.add(file)
+            send(file.read_text(encoding="utf-8"))
 
-    def watch() -> None:
-        while not over.wait(_EVERY_S):
-            look()
-        look()
+    def poll_until_stopped() -> None:
+        while not stopped.wait(_POLL_INTERVAL_S):
+            send_new_notes()
+        send_new_notes()
 
-    watcher = threading.Thread(target=watch, name="chat", daemon=True)
-    watcher.start()
+    poller = threading.Thread(target=poll_until_stopped, name="chat", daemon=True)
+    poller.start()
     try:
         yield
     finally:
-        over.set()
-        watcher.join()
+        stopped.set()
+        poller.join()

@@ -1,1 +1,1 @@
-"""A run for programs: `results.json`, and `metrics.prom` in Prometheus's text format."""
+"""Machine-readable exports of a run: `results.json`, and `metrics.prom` in Prometheus's text format."""

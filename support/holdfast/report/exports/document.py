@@ -19,7 +19,8 @@ FORMAT = 1
 
 
 def document_of(run: Run, changes: Changes, *, finished: bool) -> Json:
-    """What the first page says of this run."""
+    """Return the content of `results.json`, which has the same facts as the report's first page."""
+    all_issues = [*issues(run.verdict, "failed"), *issues(run.verdict, "broken")]
     return {
         "format": FORMAT,
         "finished": finished,
@@ -29,37 +30,40 @@ def document_of(run: Run, changes: Changes, *, finished: bool) -> Json:
         "run": run.id or None,
         "context": run.context or None,
         "versions": dict(run.versions),
-        "started": _moment(run.started) if run.started else None,
-        "time": _moment(run.ended or datetime.now(UTC)),
+        "started": _format_timestamp(run.started) if run.started else None,
+        "time": _format_timestamp(run.ended or datetime.now(UTC)),
         "subjects": [
-            {"id": one.id, "name": one.name, "kind": one.kind, "images": list(one.images)}
-            for one in run.subjects.values()
+            {"id": subject.id, "name": subject.name, "kind": subject.kind, "images": list(subject.images)}
+            for subject in run.subjects.values()
         ],
-        "promises": [_promise(one) for one in run.promises],
-        "checks": [_check(one, changes) for one in run.checks],
-        "issues": [_issue(one) for status in ("failed", "broken") for one in issues(run.verdict, status)],
-        "changes": [{"subject": one.result.subject, "text": one.words, "worse": one.worse} for one in changes.found],
+        "promises": [_promise_to_json(promised) for promised in run.promises],
+        "checks": [_check_to_json(check, changes) for check in run.checks],
+        "issues": [_issue_to_json(issue) for issue in all_issues],
+        "changes": [
+            {"subject": change.result.subject, "text": change.words, "worse": change.worse} for change in changes.found
+        ],
     }
 
 
-def document_without_results(words: str, *, finished: bool) -> Json:
-    """Of a run that was refused, or has not ended; `words` say why."""
-    return document_of(Run(RunVerdict([]), {}, [], []), Changes(), finished=finished) | {"notes": [words]}
+def document_without_results(reason: str, *, finished: bool) -> Json:
+    """Return the content of `results.json` for a run that was rejected or has not finished."""
+    return document_of(Run(RunVerdict([]), {}, [], []), Changes(), finished=finished) | {"notes": [reason]}
 
 
-def _promise(one: Promised) -> Json:
+def _promise_to_json(promised: Promised) -> Json:
     return {
-        "id": one.promise.id,
-        "subject": one.subject.id,
-        "title": one.promise.title,
-        "limit": None if one.promise.limit in ("", "none") else one.promise.limit,
-        "agreed": one.agreed or None,
-        "verdict": one.verdict,
-        "why": one.why or None,
+        "id": promised.promise.id,
+        "subject": promised.subject.id,
+        "title": promised.promise.title,
+        "limit": None if promised.promise.limit in ("", "none") else promised.promise.limit,
+        "agreed": promised.agreed or None,
+        "verdict": promised.verdict,
+        "why": promised.why or None,
     }
 
 
-def _check(check: Check, changes: Changes) -> Json:
+def _check_to_json(check: Check, changes: Changes) -> Json:
+    """Return the entry of `results.json` for one scenario, with its outages and their trends."""
     result = check.result
     return {
         "id": result.history,
@@ -72,56 +76,69 @@ def _check(check: Check, changes: Changes) -> Json:
         "fault": check.fault or None,
         "writes_confirmed": check.writes.confirmed if check.writes else None,
         "writes_lost": check.writes.lost if check.writes else None,
-        "outages": [_outage(*pair) for pair in zip(check.outages, changes.trends(check.outages), strict=True)],
-        "restore": {one.what: _restore(one) for one in check.restores} or None,
+        "outages": [_outage_to_json(*pair) for pair in zip(check.outages, changes.trends(check.outages), strict=True)],
+        "restore": {restore.what: _restore_to_json(restore) for restore in check.restores} or None,
         "inferred": [str(inference) for inference in check.inferences],
     }
 
 
-def _restore(one: RestoreFigure) -> Json:
-    return {**_bounds(one), "limit_s": one.promised, "verdict": one.verdict, "inferred_from": one.inferred_from or None}
+def _restore_to_json(restore: RestoreFigure) -> Json:
+    return {
+        **_bounds_to_json(restore),
+        "limit_s": restore.promised,
+        "verdict": restore.verdict,
+        "inferred_from": restore.inferred_from or None,
+    }
 
 
-def _outage(failure: Failure, trend: Sequence[Point]) -> Json:
+def _outage_to_json(failure: Failure, trend: Sequence[Point]) -> Json:
     return {
         "fault": failure.what,
         "way_in": failure.outage.who,
-        **_bounds(failure.outage),
+        **_bounds_to_json(failure.outage),
         "limit_s": failure.outage.promised,
         "verdict": failure.verdict,
         "risk": failure.outage.risk or None,
         "trend": [
-            {"started": _moment(datetime.fromtimestamp(one.run / 1000, UTC)), **_bounds(one.outage)} for one in trend
+            {
+                "started": _format_timestamp(datetime.fromtimestamp(point.run / 1000, UTC)),
+                **_bounds_to_json(point.outage),
+            }
+            for point in trend
         ],
     }
 
 
-def _bounds(seen: PublishedOutage | RestoreFigure) -> Json:
-    return {"lower_s": seen.least, "upper_s": seen.most}
+def _bounds_to_json(measurement: PublishedOutage | RestoreFigure) -> Json:
+    return {"lower_s": measurement.least, "upper_s": measurement.most}
 
 
-def _suggestion(suggestion: Suggestion) -> Json:
+def _suggestion_to_json(suggestion: Suggestion) -> Json:
     return {"text": suggestion.text, "copy": suggestion.copy}
 
 
-def _issue(issue: Issue) -> Json:
+def _issue_to_json(issue: Issue) -> Json:
     explanation = issue.results[0].explanation
     codes = {finding.code for finding in explanation.findings}
     for change in issue.advice.changes:
         codes.update(change.codes)
+    promise_ids: set[str] = set()
+    for result in issue.results:
+        promise_ids.update(result.promises or [result.own])
+    promise_ids.discard("")
     return {
         "subject": issue.results[0].subject,
-        "promises": sorted({promise for one in issue.results for promise in one.promises or [one.own] if promise}),
+        "promises": sorted(promise_ids),
         "verdict": OF_STATUS[issue.results[0].status],
         "text": issue.words,
         "causes": list(issue.causes),
         "observations": list(explanation.observations),
         "findings": sorted(codes),
-        "change": [_suggestion(change) for change in issue.advice.changes],
-        "look_at": [_suggestion(place) for place in issue.advice.look_at],
+        "change": [_suggestion_to_json(change) for change in issue.advice.changes],
+        "look_at": [_suggestion_to_json(place) for place in issue.advice.look_at],
         "prove": issue.advice.prove or None,
     }
 
 
-def _moment(moment: datetime) -> str:
+def _format_timestamp(moment: datetime) -> str:
     return f"{moment:%Y-%m-%dT%H:%M:%SZ}"

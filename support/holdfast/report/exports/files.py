@@ -14,7 +14,7 @@ JSON, METRICS = "results.json", "metrics.prom"
 
 
 def write_exports(folder: Path, document: Json) -> None:
-    """Replaces each file in one go: a collector may read it at any moment."""
-    safe = redact_tree(document)
-    write_whole(folder / JSON, json.dumps(safe, indent=2, ensure_ascii=False, allow_nan=False) + "\n")
-    write_whole(folder / METRICS, exposition(safe))
+    """Write `results.json` and `metrics.prom`. Each is replaced atomically, because a collector may be reading it."""
+    redacted = redact_tree(document)
+    write_whole(folder / JSON, json.dumps(redacted, indent=2, ensure_ascii=False, allow_nan=False) + "\n")
+    write_whole(folder / METRICS, exposition(redacted))

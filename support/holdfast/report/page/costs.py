@@ -1,4 +1,4 @@
-"""What each failure cost: the bounds of its outages against their limits, their trend, and the writes lost."""
+"""Renders the impact of each fault: its outages against their limits, their trend, and the lost writes."""
 
 from __future__ import annotations
 
@@ -10,90 +10,106 @@ from holdfast.report.model import Check, Run, lost_of
 from holdfast.report.outages import Failure, PublishedOutage, figure_of, length_of, promise_of, verdict_of_bounds
 from holdfast.report.page.markup import capital, link, mark, small, style_of, table, text
 
-_HEADS = ("Failure", "Customers waited", "Over the runs", "Confirmed writes")
-_LIMIT_AT = 60  # per cent of a bar's track
-_STEP, _HIGH = 10, 34  # pixels of a trend: from run to run, and of the highest figure
+_HEADINGS = ("Failure", "Customers waited", "Over the runs", "Confirmed writes")
+_LIMIT_POSITION_PERCENT = 60  # of a bar's full width
+_TREND_STEP_PX = 10  # the width of one run in a trend
+_TREND_HEIGHT_PX = 34  # the height of the largest value
 HOW = """An observer inside the cluster tried again and again through each failure. A wait lies between two bounds: the
 solid part of a bar is certain, the pale part is possible, and the line is the limit. Earlier runs stand to the left."""
 
 
 def costs(run: Run, subject: str, changes: Changes) -> str:
-    """A table; nothing where nothing was measured."""
+    """Render a table of the downtime and lost writes that each fault caused on a target, or "" if none was measured."""
     rows: list[Sequence[str]] = []
-    checks = [one for one in run.checks if one.result.subject == subject and (one.outages or one.writes)]
-    alike = Counter(map(_title, checks))
+    checks = [check for check in run.checks if check.result.subject == subject and (check.outages or check.writes)]
+    title_counts = Counter(map(_fault_title, checks))
     for check in checks:
-        trends = changes.trends(check.outages)
-        lines = [(_wait(one, check), _trend(points, check)) for one, points in zip(check.outages, trends, strict=True)]
-        title = link(check.result, capital(_title(check)))
-        if alike[_title(check)] > 1:
+        title = link(check.result, capital(_fault_title(check)))
+        if title_counts[_fault_title(check)] > 1:
             title += small(text(f"In the check: {check.result.name}"))
-        if check.verdict != "kept" and check.verdict not in {one.verdict for one in check.outages}:
+        if check.verdict != "kept" and check.verdict not in {failure.verdict for failure in check.outages}:
             title += small(f"For another reason than the wait:{mark(check.verdict)}")
-        for number, line in enumerate(lines or [(small("not measured"), "")]):
-            rows.append(("", *line, "") if number else (title, *line, _writes(check)))
-    return table("costs", _HEADS, rows)
+        outage_cells = []
+        for failure, points in zip(check.outages, changes.trends(check.outages), strict=True):
+            outage_cells.append((_render_outage(failure, check), _render_trend(points, check)))
+        if not outage_cells:
+            outage_cells.append((small("not measured"), ""))
+        rows.append((title, *outage_cells[0], _render_lost_writes(check)))
+        rows.extend(("", *cells, "") for cells in outage_cells[1:])
+    return table("costs", _HEADINGS, rows)
 
 
-def _title(check: Check) -> str:
-    return check.fault or next((one.fault for one in check.outages), check.result.name)
+def _fault_title(check: Check) -> str:
+    """Return the description of a scenario's fault, or else the scenario's name."""
+    return check.fault or next((failure.fault for failure in check.outages), check.result.name)
 
 
-def _wait(failure: Failure, check: Check) -> str:
-    """Only a wait with a limit has a bar and a verdict; each says what it counts."""
-    seen, verdict = failure.outage, failure.verdict
-    several = failure.fault != _title(check)
-    if seen.another:
-        counted = "a further outage"
-    elif seen.after:
-        counted = f"counted from when {seen.after}"
-    elif not verdict and any(one.outage.after and one.fault == failure.fault for one in check.outages):
-        counted = "the whole outage, counted from the failure"
-    elif seen.successes_between:
-        counted = "from the first failure to the last"
+def _render_outage(failure: Failure, check: Check) -> str:
+    """Render an outage's duration and how it was measured. If it has a limit, add its verdict and a bar."""
+    outage, verdict = failure.outage, failure.verdict
+    differs_from_title = failure.fault != _fault_title(check)
+    if outage.another:
+        basis = "a further outage"
+    elif outage.after:
+        basis = f"counted from when {outage.after}"
+    elif not verdict and any(other.outage.after and other.fault == failure.fault for other in check.outages):
+        basis = "the whole outage, counted from the failure"
+    elif outage.successes_between:
+        basis = "from the first failure to the last"
     else:
-        counted = "" if verdict or seen.is_pause else "the longest time in which none was served"
-    about = ", ".join(filter(None, [seen.who, counted]))
-    notes = small(capital("; ".join([*([f"when {failure.fault}"] if several else []), about, *failure.remarks])))
-    figure = f"<b>{figure_of(seen)}</b>, {promise_of(seen)}"
-    return f"{figure} {mark(verdict)}{_bar(seen, style_of(verdict))}{notes}" if verdict else figure + notes
+        basis = "" if verdict or outage.is_pause else "the longest time in which none was served"
+    remarks = [", ".join(filter(None, [outage.who, basis])), *failure.remarks]
+    if differs_from_title:
+        remarks.insert(0, f"when {failure.fault}")
+    cell = f"<b>{figure_of(outage)}</b>, {promise_of(outage)}"
+    if verdict:
+        cell += f" {mark(verdict)}{_render_bar(outage, style_of(verdict))}"
+    return cell + small(capital("; ".join(remarks)))
 
 
-def _bar(seen: PublishedOutage, style: str) -> str:
-    """The limit stands at the same place in every bar, unless the outage needs the room."""
-    limit, most = seen.promised or 0.0, seen.least if seen.most is None else seen.most
-    whole = max(limit * 100 / _LIMIT_AT, most) or 1.0
-    least, upper, line = (f"{100 * one / whole:.1f}%" for one in (seen.least, most, limit))
-    parts = f'<i class="most" style="width:{upper}"></i><i style="width:{least}"></i><u style="left:{line}"></u>'
-    return f'<div class="bar {style}" aria-hidden="true">{parts}</div>'
+def _render_bar(outage: PublishedOutage, css_class: str) -> str:
+    """Render an outage's bounds as a bar. The limit is at the same position in every bar, unless it would overflow."""
+    limit_s = outage.promised or 0.0
+    upper_s = outage.least if outage.most is None else outage.most
+    full_width_s = max(limit_s * 100 / _LIMIT_POSITION_PERCENT, upper_s) or 1.0
+    lower, upper, limit = (f"{100 * seconds / full_width_s:.1f}%" for seconds in (outage.least, upper_s, limit_s))
+    parts = f'<i class="most" style="width:{upper}"></i><i style="width:{lower}"></i><u style="left:{limit}"></u>'
+    return f'<div class="bar {css_class}" aria-hidden="true">{parts}</div>'
 
 
-def _trend(points: Sequence[Point], check: Check) -> str:
-    """A column for each run below the line of its limit, and the same in words."""
+def _render_trend(points: Sequence[Point], check: Check) -> str:
+    """Render an outage's history as a small SVG chart with a column for each run, and a caption."""
     if len(points) < 2:
         return small("red in an earlier attempt" if check.red_before else "first measurement")
-    top = max(max(one.outage.least, one.outage.most or 0, one.outage.promised or 0) for one in points) or 1.0
-    drawn = "".join(_column(one, number * _STEP, _HIGH / top) for number, one in enumerate(points))
-    size = f'width="{len(points) * _STEP}" height="{_HIGH + 2}"'
-    over = sum(verdict_of_bounds(one.outage) == "broken" for one in points)
-    runs, last = f"{len(points)} runs{f', {over} over the limit' if over else ''}", length_of(points[-2].outage)
-    return f'<svg class="trend" {size} aria-hidden="true">{drawn}</svg>{small(runs)}{small(f"before: {last}")}'
+    outages = [point.outage for point in points]
+    largest_s = max(max(outage.least, outage.most or 0, outage.promised or 0) for outage in outages) or 1.0
+    scale = _TREND_HEIGHT_PX / largest_s
+    columns = "".join(_render_column(point, index * _TREND_STEP_PX, scale) for index, point in enumerate(points))
+    size = f'width="{len(points) * _TREND_STEP_PX}" height="{_TREND_HEIGHT_PX + 2}"'
+    caption = f"{len(points)} runs"
+    if over_limit := sum(verdict_of_bounds(outage) == "broken" for outage in outages):
+        caption += f", {over_limit} over the limit"
+    previous = f"before: {length_of(outages[-2])}"
+    return f'<svg class="trend" {size} aria-hidden="true">{columns}</svg>{small(caption)}{small(previous)}'
 
 
-def _column(point: Point, left: int, scale: float) -> str:
-    seen, verdict = point.outage, verdict_of_bounds(point.outage)
+def _render_column(point: Point, left: int, pixels_per_second: float) -> str:
+    """Render one run of a trend chart as SVG: the outage's bounds, a line at its limit, and a tooltip."""
+    outage = point.outage
+    baseline = _TREND_HEIGHT_PX + 2
+    shapes = f"<title>{point.when}: {length_of(outage)}, {promise_of(outage)}</title>"
+    for bound, seconds in (("most", outage.most or outage.least), ("least", outage.least)):
+        height = max(seconds * pixels_per_second, 1)
+        shapes += f'<rect class="{bound}" x="{left + 2}" y="{baseline - height:.1f}" width="6" height="{height:.1f}"/>'
+    if outage.promised is not None:
+        limit_y = baseline - outage.promised * pixels_per_second
+        shapes += f'<path d="M{left} {limit_y:.1f}h{_TREND_STEP_PX}"/>'
+    css_class = style_of(verdict_of_bounds(outage) or "not run")
+    return f'<g class="{css_class}">{shapes}</g>'
 
-    def box(style: str, seconds: float) -> str:
-        high = max(seconds * scale, 1)
-        return f'<rect class="{style}" x="{left + 2}" y="{_HIGH + 2 - high:.1f}" width="6" height="{high:.1f}"/>'
 
-    limit = "" if seen.promised is None else f'<path d="M{left} {_HIGH + 2 - seen.promised * scale:.1f}h{_STEP}"/>'
-    told = f"<title>{point.when}: {length_of(seen)}, {promise_of(seen)}</title>"
-    boxes = box("most", seen.most or seen.least) + box("least", seen.least)
-    return f'<g class="{style_of(verdict or "not run")}">{told}{boxes}{limit}</g>'
-
-
-def _writes(check: Check) -> str:
+def _render_lost_writes(check: Check) -> str:
+    """Render how many confirmed writes were lost, in bold if any were."""
     if not check.writes:
         return small("not counted")
     return f"<b>{text(lost_of(check.writes))}</b>" if check.writes.lost else text(lost_of(check.writes))

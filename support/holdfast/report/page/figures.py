@@ -1,4 +1,4 @@
-"""Response times and the use of processor and memory."""
+"""Renders the tables of response times, backup restores, and CPU and memory usage."""
 
 from __future__ import annotations
 
@@ -8,47 +8,49 @@ from holdfast.report.metrics import Answers, Use, Used
 from holdfast.report.model import Run, restore_rows
 from holdfast.report.page.markup import small, table, text
 
-_TIMED = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at a pace
-of their own: the number a second is no limit of the system, unless some are turned away."""
+_LATENCY_NOTE = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at
+a pace of their own: the number a second is no limit of the system, unless some requests fail."""
 _MIB = 2**20  # bytes
 
 
 def served(answers: Sequence[Answers]) -> str:
-    """Response times, throughput and errors, for each kind of customers and what happened to their system."""
+    """Render a table of latency, throughput and error rate for each kind of traffic and phase."""
     if not answers:
         return "<p>Not measured: nobody came often enough in this run to tell.</p>"
-    heads = ("", "Requests", "Answered a second", "On average", "95 % within", "99 % within", "Turned away")
-    rows = [
-        (
-            text(one.who) + small(text(one.when)),
-            f"{one.served + one.failed}",
-            f"{one.served / one.seconds:.1f}" if one.seconds else "",
-            *(
-                f"{length:.0f} ms" if one.served else "no answer"
-                for length in (one.average, one.within(95), one.within(99))
-            ),
-            f"{100 * one.failed / (one.served + one.failed):.2f} %",
-        )
-        for one in answers
-    ]
-    return f'{table("numbers", heads, rows)}<p class="soft">{_TIMED}</p>'
+    headings = ("", "Requests", "Answered a second", "On average", "95 % within", "99 % within", "Failed")
+    return f'{table("numbers", headings, map(_latency_cells, answers))}<p class="soft">{_LATENCY_NOTE}</p>'
+
+
+def _latency_cells(stats: Answers) -> Sequence[str]:
+    """Return the HTML cells of one row of the latency table."""
+    total = stats.served + stats.failed
+    throughput = f"{stats.served / stats.seconds:.1f}" if stats.seconds else ""
+    cells = [text(stats.who) + small(text(stats.when)), str(total), throughput]
+    for latency in (stats.average, stats.within(95), stats.within(99)):
+        cells.append(f"{latency:.0f} ms" if stats.served else "no answer")
+    cells.append(f"{100 * stats.failed / total:.2f} %")
+    return cells
 
 
 def restores(run: Run) -> str:
-    """Nothing without a restore drill."""
+    """Render a table of the backup restore measurements, or return "" if no restore was tested."""
     rows = [list(map(text, row)) for row in restore_rows(run)]
     return table("numbers", ("", "Result", "Promised", "Verdict"), rows) if rows else ""
 
 
-def used(use: Used) -> str:
-    if not use.parts:
-        why = "the cluster has no metrics API, which metrics-server provides" if "(404)" in use.missing else use.missing
-        return f"<p>Not measured: {text(why)}.</p>" if why else ""
-    heads = ("", "Processor cores, on average", "Cores at most", "Memory, on average", "Memory at most")
-    source = f"{use.samples} samples, one every 15 seconds, from the metrics API of the cluster."
-    return f'{table("numbers", heads, map(_use, use.parts))}<p class="soft">{source}</p>'
+def used(usage: Used) -> str:
+    """Render a table of CPU and memory usage, or the reason why it was not measured."""
+    if not usage.parts:
+        reason = usage.missing
+        if "(404)" in reason:
+            reason = "the cluster has no metrics API, which metrics-server provides"
+        return f"<p>Not measured: {text(reason)}.</p>" if reason else ""
+    headings = ("", "Processor cores, on average", "Cores at most", "Memory, on average", "Memory at most")
+    source = f"{usage.samples} samples, one every 15 seconds, from the metrics API of the cluster."
+    return f'{table("numbers", headings, map(_usage_cells, usage.parts))}<p class="soft">{source}</p>'
 
 
-def _use(one: Use) -> Sequence[str]:
-    memory = [f"{size / _MIB:.0f} MiB" for size in (one.memory, one.most_memory)]
-    return (text(one.part), f"{one.cores:.2f}", f"{one.most_cores:.2f}", *memory)
+def _usage_cells(usage: Use) -> Sequence[str]:
+    """Return the HTML cells for one workload: its name, and its average and peak CPU and memory."""
+    memory = [f"{size / _MIB:.0f} MiB" for size in (usage.memory, usage.most_memory)]
+    return (text(usage.part), f"{usage.cores:.2f}", f"{usage.most_cores:.2f}", *memory)

@@ -1,4 +1,4 @@
-"""The pieces of HTML that the page is made of. Every word of a result passes `text` or `code`."""
+"""HTML building blocks for the first page. Every text from a result must go through `text` or `code`."""
 
 from __future__ import annotations
 
@@ -8,77 +8,84 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.report.model import SIGNS, Verdict
 from holdfast.report.redaction import readable, redact
-from holdfast.report.verdict import Result
+from holdfast.report.verdict import Result, verdict_label
 
 
-def text(words: str) -> str:
-    return html.escape(readable(" ".join(redact(words).split())))
+def text(raw: str) -> str:
+    """Mask secrets, collapse whitespace, and escape the text for HTML."""
+    return html.escape(readable(" ".join(redact(raw).split())))
 
 
-def prose(words: str) -> str:
-    """A sentence of a message, in which backticks mark a setting or a command."""
-    return re.sub("`([^`]+)`", r"<code>\1</code>", text(words))
+def prose(raw: str) -> str:
+    """Escape a message for HTML, and render what it has in backticks as `<code>`."""
+    return re.sub("`([^`]+)`", r"<code>\1</code>", text(raw))
 
 
 def ids(promises: Iterable[str]) -> str:
-    """Beside what they stand for."""
-    return "".join(f' <span class="id">{text(one)}</span>' for one in promises)
+    """Render promise ids as small labels to follow a title."""
+    return "".join(f' <span class="id">{text(promise_id)}</span>' for promise_id in promises)
 
 
-def capital(words: str) -> str:
-    """As `text`, to begin a line."""
-    return text(words[:1].upper() + words[1:])
+def capital(raw: str) -> str:
+    """Capitalise the first letter, and escape the text for HTML."""
+    return text(raw[:1].upper() + raw[1:])
 
 
-def name(words: str) -> str:
-    """A subject, to begin a line: the name of a system keeps its spelling."""
-    return capital(words) if words.startswith("the ") else text(words)
+def name(target_name: str) -> str:
+    """Escape a target's name for the start of a line. A leading "the" is capitalised, but a proper name is not."""
+    return capital(target_name) if target_name.startswith("the ") else text(target_name)
 
 
 def code(lines: str) -> str:
-    """To be copied as it stands."""
+    """Render text to copy, such as a command, as a `<pre>` block with secrets masked. Return "" if it is empty."""
     return f"<pre>{html.escape(readable(redact(lines)))}</pre>" if lines else ""
 
 
 def small(content: str) -> str:
+    """Wrap HTML in `<small>`, or return "" if it is empty."""
     return f"<small>{content}</small>" if content else ""
 
 
 def link(result: Result, content: str) -> str:
-    """To the result's evidence."""
+    """Wrap HTML in a link to the result's page in the Allure report."""
     return f'<a href="#{result.page}">{content}</a>'
 
 
 def style_of(verdict: Verdict) -> str:
+    """Return the CSS class for a verdict."""
     return verdict.replace(" ", "-")
 
 
 def mark(verdict: Verdict, count: int | None = None) -> str:
-    """A verdict by sign, word and colour."""
-    words = verdict if count is None else f"{count} {verdict}"
-    return f'<span class="mark {style_of(verdict)}"><i aria-hidden="true">{SIGNS[verdict]}</i> {words}</span>'
+    """Render a verdict as a coloured badge with its symbol, and optionally with a count."""
+    label = verdict_label(verdict)
+    if count is not None:
+        label = f"{count} {label}"
+    return f'<span class="mark {style_of(verdict)}"><i aria-hidden="true">{SIGNS[verdict]}</i> {label}</span>'
 
 
 def section(title: str, parts: Iterable[str]) -> str:
-    """Nothing where it has no content."""
-    return f"<section><h2>{title}</h2>{content}</section>" if (content := "".join(parts)) else ""
+    """Render a section with a heading, or return "" if it has no content."""
+    content = "".join(parts)
+    return f"<section><h2>{title}</h2>{content}</section>" if content else ""
 
 
 def bullets(items: Iterable[str]) -> str:
-    return f"<ul>{content}</ul>" if (content := "".join(f"<li>{one}</li>" for one in items)) else ""
+    """Render HTML items as a bulleted list, or return "" if there are none."""
+    content = "".join(f"<li>{item}</li>" for item in items)
+    return f"<ul>{content}</ul>" if content else ""
 
 
-def table(style: str, heads: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    """Heads and cells are HTML. A narrow screen shows each row as a block, its cells behind their heads."""
-    body = "".join(
-        f'<tr><th scope="row">{first}</th>'
-        + "".join(_cell(head, cell) for head, cell in zip(heads[1:], cells, strict=True))
-        + "</tr>"
-        for first, *cells in rows
-    )
-    top = "".join(f'<th scope="col">{head}</th>' for head in heads)
-    return f'<table class="{style}"><thead><tr>{top}</tr></thead><tbody>{body}</tbody></table>' if body else ""
+def table(css_class: str, headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Render a table from headings and cells that are already HTML, or return "" if there are no rows."""
+    body = ""
+    for row_heading, *cells in rows:
+        data = "".join(_render_cell(heading, cell) for heading, cell in zip(headings[1:], cells, strict=True))
+        body += f'<tr><th scope="row">{row_heading}</th>{data}</tr>'
+    head = "".join(f'<th scope="col">{heading}</th>' for heading in headings)
+    return f'<table class="{css_class}"><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>' if body else ""
 
 
-def _cell(head: str, cell: str) -> str:
-    return f'<td data-head="{head}"><div>{cell}</div></td>' if cell else "<td></td>"
+def _render_cell(heading: str, content: str) -> str:
+    """Render a table cell. It carries its column's heading, because a narrow screen shows each row as a block."""
+    return f'<td data-head="{heading}"><div>{content}</div></td>' if content else "<td></td>"

@@ -1,4 +1,4 @@
-"""Promises against failures: what each failure did to each promise that it puts to the test."""
+"""Renders the matrix of promises and faults, with the verdict for each combination that was tested."""
 
 from __future__ import annotations
 
@@ -9,45 +9,59 @@ from holdfast.report.model import OF_STATUS, VERDICTS, Promised, Run
 from holdfast.report.page.markup import capital, ids, link, mark, small, table, text
 from holdfast.report.verdict import Result
 
-_COLUMNS = 6  # failures in one table: their names fit on A4
+_MAX_COLUMNS = 6  # so that the names of the faults fit on A4
 
-Column = dict[str, list[Result]]  # by the id of a promise
+Column = dict[str, list[Result]]  # the results of one fault, by promise id
 
 
 def matrices(run: Run, subject: str) -> Iterator[str]:
-    """Tables of about the same width; none where nothing was broken on purpose."""
-    faults = {one.result.uuid: one.fault for one in run.checks if one.fault}
-    promises = [one for one in run.promises if one.subject.id == subject]
+    """Yield a target's matrix of promises and faults, split into HTML tables of about equal width.
+
+    Yield nothing if no fault was injected.
+    """
+    faults = {check.result.uuid: check.fault for check in run.checks if check.fault}
+    promises = [promised for promised in run.promises if promised.subject.id == subject]
     columns: dict[str, Column] = {}
-    # A promise that many failures test comes last, so that each of the others has its failures side by side.
-    for one in sorted(promises, key=lambda one: len(one.judged.results) > _COLUMNS):
-        for result in (result for result in one.judged.results if result.uuid in faults):
-            columns.setdefault(faults[result.uuid], {}).setdefault(one.promise.id, []).append(result)
-    names, tables = list(columns), ceil(len(columns) / _COLUMNS)
-    for number in range(tables):
-        some = names[number * len(names) // tables : (number + 1) * len(names) // tables]
-        yield _matrix(promises, {name: columns[name] for name in some})
+    # A promise that many faults test comes last, so that the faults of each other promise are adjacent.
+    for promised in sorted(promises, key=lambda promised: len(promised.judged.results) > _MAX_COLUMNS):
+        for result in promised.judged.results:
+            if result.uuid in faults:
+                column = columns.setdefault(faults[result.uuid], {})
+                column.setdefault(promised.promise.id, []).append(result)
+    names = list(columns)
+    table_count = ceil(len(names) / _MAX_COLUMNS)
+    for index in range(table_count):
+        start = index * len(names) // table_count
+        end = (index + 1) * len(names) // table_count
+        yield _render_matrix(promises, {name: columns[name] for name in names[start:end]})
 
 
-def _matrix(promises: Sequence[Promised], columns: Mapping[str, Column]) -> str:
-    rows = [
-        (
-            _title(one, [result for column in columns.values() for result in column.get(one.promise.id, ())]),
-            *(_cell(column.get(one.promise.id, ())) for column in columns.values()),
-        )
-        for one in promises
-        if any(one.promise.id in column for column in columns.values())
-    ]
+def _render_matrix(promises: Sequence[Promised], columns: Mapping[str, Column]) -> str:
+    """Render a table with a column for each fault, and a row for each promise that any of them tests."""
+    rows = []
+    for promised in promises:
+        row_results: list[Result] = []
+        cells = []
+        for column in columns.values():
+            results = column.get(promised.promise.id, [])
+            row_results += results
+            cells.append(_render_worst_verdict(results))
+        if row_results:
+            rows.append([_render_row_title(promised, row_results), *cells])
     return table("matrix", ["Promise", *map(capital, columns)], rows)
 
 
-def _title(one: Promised, shown: Sequence[Result]) -> str:
-    """A row of green cells must not hide what another check has found."""
-    told = one.verdict in {OF_STATUS[result.status] for result in shown}
-    whole = "" if told else f"With its other checks: {mark(one.verdict)}"
-    return text(one.promise.title) + ids([one.promise.id]) + small(whole)
+def _render_row_title(promised: Promised, row_results: Sequence[Result]) -> str:
+    """Render a promise's title, and its overall verdict if no result in the row has that verdict.
+
+    A row of passes must not hide that another scenario has broken the promise.
+    """
+    is_verdict_shown = promised.verdict in {OF_STATUS[result.status] for result in row_results}
+    note = "" if is_verdict_shown else f"With its other checks: {mark(promised.verdict)}"
+    return text(promised.promise.title) + ids([promised.promise.id]) + small(note)
 
 
-def _cell(results: Sequence[Result]) -> str:
-    worst = min(results, key=lambda one: VERDICTS.index(OF_STATUS[one.status]), default=None)
+def _render_worst_verdict(results: Sequence[Result]) -> str:
+    """Render the worst verdict among these results as a link to that result, or return "" if there are none."""
+    worst = min(results, key=lambda result: VERDICTS.index(OF_STATUS[result.status]), default=None)
     return link(worst, mark(OF_STATUS[worst.status])) if worst else ""

@@ -1,4 +1,4 @@
-"""A card for each red: what happened, why, what to change, and the command that proves it."""
+"""Renders a card for each issue: what happened, why, how to fix it, and the command that verifies the fix."""
 
 from __future__ import annotations
 
@@ -13,44 +13,53 @@ _NO_ADVICE = "The evidence below: no change is known for this."
 
 
 def cards(run: Run, issues: Iterable[Issue], status: str) -> Iterator[str]:
-    """Of the issues with this status."""
+    """Yield an HTML card for each issue that has this Allure status."""
     verdict = OF_STATUS[status]
-    for issue in (one for one in issues if one.results[0].status == status):
-        whose = f"<span>{name(run.name_of(issue.results[0]))}</span>"
-        rows = "".join(f"<dt>{label}</dt><dd>{content}</dd>" for label, content in _rows(issue, run) if content)
+    for issue in issues:
+        if issue.results[0].status != status:
+            continue
+        target = f"<span>{name(run.name_of(issue.results[0]))}</span>"
+        rows = "".join(f"<dt>{label}</dt><dd>{content}</dd>" for label, content in _card_rows(issue, run) if content)
         yield (
-            f'<article class="card {style_of(verdict)}"><header><p>{mark(verdict)}{whose}</p>'
+            f'<article class="card {style_of(verdict)}"><header><p>{mark(verdict)}{target}</p>'
             f"<h3>{prose(issue.words)}</h3></header><dl>{rows}</dl></article>"
         )
 
 
-def _rows(issue: Issue, run: Run) -> Iterator[tuple[str, str]]:
-    uuids, advice = {result.uuid for result in issue.results}, issue.advice
+def _card_rows(issue: Issue, run: Run) -> Iterator[tuple[str, str]]:
+    """Yield the label and the HTML content of each row of an issue's card. The content may be empty."""
+    uuids = {result.uuid for result in issue.results}
+    advice = issue.advice
     checks = [check for check in run.checks if check.result.uuid in uuids]
     yield "When", "".join(f"<p>{capital(fault)}.</p>" for fault in run.faults_behind(issue.results))
-    yield PROMISED, _promised(issue, run)
-    yield "Writes", "".join(f"<p>{lost_of(one.writes)}</p>" for one in checks if one.writes and one.writes.lost)
+    yield PROMISED, _render_promises(issue, run)
+    yield "Writes", "".join(f"<p>{lost_of(check.writes)}</p>" for check in checks if check.writes and check.writes.lost)
     for reason in issue.reasons:
         if reason.label in (WHY, KNOWN, SEEN, MEANWHILE):
             yield reason.label, prose(reason.text)
         else:
             yield SEEN, prose(reason.inline())
-    unexplained = issue.results[0].status == "failed" and not advice.changes
-    yield CHANGE, _items(advice.changes)
-    yield LOOK_AT, _items(advice.look_at) or (_NO_ADVICE if unexplained else "")
+    has_no_fix = issue.results[0].status == "failed" and not advice.changes
+    yield CHANGE, _render_suggestions(advice.changes)
+    yield LOOK_AT, _render_suggestions(advice.look_at) or (_NO_ADVICE if has_no_fix else "")
     yield "Prove it" if advice.changes else "Run again", code(advice.prove)
     yield "Evidence", "".join(f"<p>{link(result, text(result.name))}</p>" for result in issue.results)
 
 
-def _promised(issue: Issue, run: Run) -> str:
-    broken = {(promise, one.subject) for one in issue.results for promise in one.promises}
-    return "".join(
-        f"<p>{text(one.promise.title + (f' Agreed here: {one.agreed}.' if one.agreed else ''))}"
-        f"{ids([one.promise.id])}</p>"
-        for one in run.promises
-        if (one.promise.id, one.subject.id) in broken
-    )
+def _render_promises(issue: Issue, run: Run) -> str:
+    """Render the promises that an issue affects, with any limits that the profile overrides."""
+    affected: set[tuple[str, str]] = set()
+    for result in issue.results:
+        affected.update((promise_id, result.subject) for promise_id in result.promises)
+    paragraphs = []
+    for promised in run.promises:
+        if (promised.promise.id, promised.subject.id) in affected:
+            title = promised.promise.title
+            if promised.agreed:
+                title += f" Agreed here: {promised.agreed}."
+            paragraphs.append(f"<p>{text(title)}{ids([promised.promise.id])}</p>")
+    return "".join(paragraphs)
 
 
-def _items(items: tuple[Suggestion, ...]) -> str:
-    return "".join(f"<p>{prose(one.text)}</p>{code(one.copy)}" for one in items)
+def _render_suggestions(suggestions: tuple[Suggestion, ...]) -> str:
+    return "".join(f"<p>{prose(suggestion.text)}</p>{code(suggestion.copy)}" for suggestion in suggestions)

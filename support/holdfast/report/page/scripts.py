@@ -13,21 +13,23 @@ _WORST_FIRST = {"failed": 0, "broken": 1, "passed": 2}
 
 
 def scripts(run: Run, subject: str) -> str:
-    """Render the scripts of one system. The result is empty if its catalogue names none."""
+    """Render the results of a system's test scripts as HTML. Return "" if its catalogue names no scripts."""
     promises = {promised.promise.id: promised for promised in run.promises if promised.subject.id == subject}
-    return "".join(_script(script, promises) for script in scripts_of_run(run, subject))
+    return "".join(_render_script(script, promises) for script in scripts_of_run(run, subject))
 
 
-def _script(script: ScriptResult, promises: Mapping[str, Promised]) -> str:
+def _render_script(script: ScriptResult, promises: Mapping[str, Promised]) -> str:
+    """Render a test script's verdict and, if it was run, the list of its named tests."""
     title = f"<b>{text(script.part.name)}</b> <code>@{text(script.part.tag)}</code>"
     if script.verdict == "not run":
         return f'<div class="script"><p>{mark(script.verdict)}<span>{title}</span></p></div>'
-    heading = f"<p>{mark(script.verdict)}<span>{title}{small(script.tally)}{_untested(script)}</span></p>"
-    tests = "".join(_test(test, promises) for test in script.tests)
-    return f'<div class="script">{heading}{tests and f"<ol>{tests}</ol>"}</div>'
+    heading = f"<p>{mark(script.verdict)}<span>{title}{small(script.tally)}{_render_untested(script)}</span></p>"
+    tests = "".join(_render_test(test, promises) for test in script.tests)
+    test_list = f"<ol>{tests}</ol>" if tests else ""
+    return f'<div class="script">{heading}{test_list}</div>'
 
 
-def _test(test: ScriptResult, promises: Mapping[str, Promised]) -> str:
+def _render_test(test: ScriptResult, promises: Mapping[str, Promised]) -> str:
     """Render a named test, with a link to its worst result and the promises that were left unchecked."""
     results: list[Result] = []
     unchecked: dict[str, list[str]] = {}
@@ -40,8 +42,9 @@ def _test(test: ScriptResult, promises: Mapping[str, Promised]) -> str:
     if results:
         name = link(min(results, key=lambda result: _WORST_FIRST.get(result.status, len(_WORST_FIRST))), name)
     note = "; ".join(f"{', '.join(ids)} {verdict}" for verdict, ids in unchecked.items())
-    return f"<li>{mark(test.verdict)}<span>{name}{small(text(note))}{_untested(test)}</span></li>"
+    return f"<li>{mark(test.verdict)}<span>{name}{small(text(note))}{_render_untested(test)}</span></li>"
 
 
-def _untested(result: ScriptResult) -> str:
+def _render_untested(result: ScriptResult) -> str:
+    """Render a note on what holdfast does not test of this script, or return "" if it tests everything."""
     return small(text(f"Not tested: {result.part.untested}")) if result.part.untested else ""

@@ -1,6 +1,6 @@
-"""How the first page looks: on a wide screen and a narrow one, light and dark, and on paper."""
+"""The first page's CSS, for wide and narrow screens, light and dark mode, and print."""
 
-# It lies over the renderer's pages, whose rules reset every element.
+# The page overlays Allure's pages, whose CSS resets every element.
 _FRAME = """
 #first,#to-first{display:none}
 #to-first{position:fixed;left:0;bottom:4.5rem;z-index:9;padding:.4rem .8rem;background:#2f6fb5;color:#fff;
@@ -70,7 +70,7 @@ border-top:1px solid var(--line)}
 #first .skips thead th+th{width:45%}#first .facts thead{display:none}#first .facts th{width:16em;color:var(--soft)}
 #first .numbers :is(td,thead th+th){text-align:right}#first .numbers thead th:first-child{width:28%}
 """
-_NARROW = """
+_NARROW_SCREEN = """
 @media screen and (max-width:50rem){#first>div{padding:1.2em 1em 3em}#first h1{font-size:1.6em}
 #first :is(.counts,.card dl){grid-template-columns:1fr;gap:0}#first :is(.counts,.card) dd{margin-bottom:.5em}
 #first .card{padding:.6em .8em}#first .card dt{font-size:.87em;font-weight:600}
@@ -88,7 +88,7 @@ _NARROW = """
 #first :is(.facts,.costs) td:nth-child(2)::before{content:none}
 #first table td:has(.trend){align-items:start}}
 """
-_PAPER = """
+_PRINT = """
 @page{margin:15mm 12mm;@bottom-right{content:"Page " counter(page) " of " counter(pages);font:8pt sans-serif;
 color:#5b6470}}
 @media print{html.first,html.first body{height:auto;min-height:0;overflow:visible;background:#fff;color-scheme:light}
@@ -97,4 +97,4 @@ html.first body>:not(#first),html.first #first nav{display:none}html.first #firs
 #first :is(tr,.card,.matrix,section:last-child){break-inside:avoid}#first :is(h2,h3,h2+p,thead){break-after:avoid}
 #first .costs tr:has(th:empty){break-before:avoid}#first .matrix thead th+th{font-size:.78em}}
 """
-STYLE = _FRAME + _TEXT + _TABLES + _NARROW + _PAPER
+STYLE = _FRAME + _TEXT + _TABLES + _NARROW_SCREEN + _PRINT
