@@ -67,7 +67,7 @@ class EarlierStep:
         """
         explanation = as_explanation(message)
 
-        def revoke_pass(result: Any) -> None:
+        def change_status(result: Any) -> None:
             if self._step.status == "passed" and result.status == "failed":
                 self._step.status = "failed" if broken else "broken"
                 self._step.statusDetails = status_details(explanation)
@@ -77,7 +77,7 @@ class EarlierStep:
                 result.statusDetails = status_details(scenario_explanation, result.statusDetails.trace)
 
         if self._step is not None:
-            self._listener.corrections.append(revoke_pass)
+            self._listener.corrections.append(change_status)
 
 
 def _replace_text(explanation: Explanation, old: str, new: str) -> Explanation:

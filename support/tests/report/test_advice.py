@@ -11,19 +11,19 @@ _ADVICE = Advice(
 _MESSAGE = "It was away.\nSeen:      one\n           two"
 
 
-def test_it_is_read_back_as_it_was_written():
+def test_advice_survives_a_round_trip_through_text():
     message = advised(_MESSAGE, _ADVICE)
     assert "\nChange:    Add a budget.\n           kubectl apply -f - <<'EOF'\n" in message
     assert split(message) == (_MESSAGE, _ADVICE)
     assert advice_of({"statusDetails": {"message": message}}) == _ADVICE
 
 
-def test_a_result_of_an_earlier_release_has_none():
+def test_a_result_of_an_earlier_release_has_no_advice():
     assert split(_MESSAGE) == (_MESSAGE, Advice())
     assert not advice_of({"status": "passed"})
 
 
-def test_what_a_check_has_advised_moves_to_the_end_and_is_said_once():
+def test_existing_advice_moves_to_the_end_without_duplicates():
     message = advised("It was away.\nChange:    Add a node.\nAlso:      more", Advice((Item("Add a node."),), "it"))
     assert message == "It was away.\nAlso:      more\nChange:    Add a node.\nProve:     it"
 

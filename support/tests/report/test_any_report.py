@@ -52,7 +52,7 @@ def built(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, str]:
         text = report.build(folder / "results", folder / "index.html", **how).read_text()
     assert len(list((folder / "results").glob("*-attachment.txt"))) == 4
     packed = re.findall(r"""d\(["'][^"']+["'], ?["']([\w+/=]+)["']\)""", text)
-    return text, "\n".join(base64.b64decode(one).decode() for one in packed)
+    return text, "\n".join(base64.b64decode(encoded).decode() for encoded in packed)
 
 
 def test_the_name_of_a_tracker_in_a_message_or_a_name_prevents_no_report(built: tuple[str, str]) -> None:
@@ -69,14 +69,14 @@ def test_a_large_run_keeps_every_scenario_and_the_evidence_of_the_red_ones(built
     data = built[1]
     assert all(f'"name":"{name}"' in data for name in ("green1", "green2", "green3", "red"))
     assert (data.count("red log " * 1000), data.count("green log " * 1000)) == (1, 1)
-    assert "too large for the evidence of 2 scenarios" in data
+    assert "too large for the attachments of 2 scenarios" in data
 
 
 def test_long_messages_and_charts_count_as_evidence(tmp_path: Path) -> None:
     long = {"statusDetails": {"message": "m" * 50_000, "trace": "t" * 50_000}, "descriptionHtml": "d" * 50_000}
     write(tmp_path / "results", "red", "failed", "", **long)
     assert excerpt.copy(tmp_path / "results", tmp_path / "shown", room=10_000) == 1
-    assert sum(one.stat().st_size for one in (tmp_path / "shown").iterdir()) < 2000
+    assert sum(file.stat().st_size for file in (tmp_path / "shown").iterdir()) < 2000
 
 
 def test_a_report_that_fails_leaves_no_earlier_one_as_the_latest(
@@ -90,12 +90,16 @@ def test_a_report_that_fails_leaves_no_earlier_one_as_the_latest(
     assert not (tmp_path / "latest" / "index.html").exists()
 
 
-def failures(folder: Path, away: Any, *, struck: bool = True) -> list[Failure]:
-    """Of a release at second 5 under ten customers a second; `away` says which of them got nothing."""
+def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[Failure]:
+    """Return the outages of a release at second 5, at ten requests a second. `is_failing` picks the failed
+    requests.
+    """
     journal = Journal()
     journal.marks, journal.end_reason = {"taken": 5.0}, "over"
     for n in range(400):
-        journal._attempts["look", n] = Attempt("look", n, n / 10, n / 10, n / 10 + 0.01, "fail" if away(n) else "ok")
+        journal._attempts["look", n] = Attempt(
+            "look", n, n / 10, n / 10, n / 10 + 0.01, "fail" if is_failing(n) else "ok"
+        )
     world = World(MagicMock(), "wb104")
     world.suite.cluster.mutations, world.suite.settings.keep = [], "none"
     world.traffic = Traffic(MagicMock(), "ledger", "look", journal)
@@ -118,7 +122,7 @@ def failures(folder: Path, away: Any, *, struck: bool = True) -> list[Failure]:
 
 
 def rows(found: list[Failure]) -> list[str]:
-    return [f"{one.what}: {outages.length_of(one.outage)}" for one in found]
+    return [f"{failure.what}: {outages.length_of(failure.outage)}" for failure in found]
 
 
 def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_path: Path) -> None:
@@ -128,9 +132,9 @@ def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_p
         "a new version is released (another outage): 1.29 to 1.51 s",
     ]
     told = first_page.render(run_with(LOST, failures=found))
-    assert "<b>125 requests failed, away for 10.89 to 11.11 s</b>, not judged by its length" in told
+    assert "<b>125 requests failed, down for 10.89 to 11.11 s</b>, no time limit" in told
     assert "nothing was broken" not in told
-    row = "| a new version is released | 125 requests failed, away for 10.89 to 11.11 s | no limit |"
+    row = "| a new version is released | 125 requests failed, down for 10.89 to 11.11 s | no limit |"
     assert row in summary(run_with(LOST, failures=found))
 
 
@@ -139,7 +143,7 @@ def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_p
     [
         (lambda n: False, "at most 0.11 s"),
         (lambda n: 60 < n < 300 and n % 2, "23.79 to 24.01 s"),
-        (lambda n: n >= 300, "at least 9.89 s, and not over when the observation ended"),
+        (lambda n: n >= 300, "at least 9.89 s with no recovery observed"),
     ],
     ids=["nobody", "every other customer", "to the end"],
 )
@@ -147,9 +151,9 @@ def test_an_outage_lasts_from_its_first_failure_to_its_last(tmp_path: Path, away
     assert rows(failures(tmp_path, away)) == [f"a new version is released: {length}"]
 
 
-def test_a_quiet_watch_is_no_failure(tmp_path: Path) -> None:
+def test_traffic_without_a_fault_reports_no_outage(tmp_path: Path) -> None:
     assert failures(tmp_path, lambda n: False, struck=False) == []
 
 
-def test_a_fault_without_customers_is_not_called_nothing() -> None:
+def test_a_fault_without_traffic_is_reported_as_not_measured() -> None:
     assert "no customers were observed through a failure" in page(replace(KEPT, harmful=True))

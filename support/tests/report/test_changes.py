@@ -53,14 +53,14 @@ def run(tmp_path, monkeypatch):
 
 
 def words(results):
-    return [one.words for one in changes.compare_and_keep(results).found]
+    return [change.words for change in changes.compare_and_keep(results).found]
 
 
 def test_a_promise_newly_broken_and_an_outage_that_grew_are_on_the_first_page_and_in_the_summary(run):
     assert "not been run here before" in changes.compare_and_keep(run()).otherwise
     results = run("failed", (41.0, 41.1))
     found, told = changes.compare_and_keep(results), read_run(results, verdict_of(results))
-    assert [one.words for one in found.found] == [
+    assert [change.words for change in found.found] == [
         "Newly broken (PG-102): Away for <too> long.",
         "Longer outage when the leader is killed: 41.00 to 41.10 s, last time 2.00 to 2.10 s",
     ]
@@ -69,11 +69,11 @@ def test_a_promise_newly_broken_and_an_outage_that_grew_are_on_the_first_page_an
     assert "Compared with 4 October 2024" in page
     assert "2 runs, 1 over the limit</small><small>before: 2.00 to 2.10 s" in page
     assert "- Longer outage when" in summary(told, found.found)
-    assert words(results) == [one.words for one in found.found], "a report that is built again says the same"
+    assert words(results) == [change.words for change in found.found], "a report that is built again says the same"
     assert [line.split()[0] for line in words(run())] == ["Kept", "Shorter"]
 
 
-def test_a_check_that_was_red_in_an_earlier_attempt_of_the_run_is_told_as_that(run):
+def test_a_failure_in_an_earlier_attempt_of_the_run_is_reported(run):
     red, results = run("failed", (41.0, 41.1)), run()
     (red / "a-result.json").rename(results / "b-result.json")
     told = read_run(results, verdict_of(results))
@@ -83,17 +83,17 @@ def test_a_check_that_was_red_in_an_earlier_attempt_of_the_run_is_told_as_that(r
     assert sentence in summary(told)
     assert "Green now, but red in an earlier attempt: killed" in page
     assert "4 October 2024, 00:00 UTC: Away for &lt;too&gt; long." in page
-    assert [one for one in ("not been run here before", "first measurement") if one in page] == []
+    assert [phrase for phrase in ("not been run here before", "first measurement") if phrase in page] == []
 
 
 @pytest.mark.parametrize("away", [(2.4, 2.5), (1.0, 9.0), (2.0, None)])
-def test_what_the_bounds_or_chance_explain_is_no_change(run, away):
+def test_a_difference_within_the_bounds_or_normal_variation_is_no_change(run, away):
     words(run())
     found = changes.compare_and_keep(run(away=away))
     assert (found.found, found.otherwise.split(":")[0]) == ([], "Nothing")
 
 
-def test_each_way_in_is_compared_with_itself(run):
+def test_each_endpoint_is_compared_with_itself(run):
     words(run())
     assert words(run(ways={"proxy": (20.0, 20.1), "direct": (2.0, 2.1)})) == [], (
         "the proxy is measured for the first time"
@@ -103,13 +103,16 @@ def test_each_way_in_is_compared_with_itself(run):
     ]
 
 
-def test_the_figure_of_an_unknown_result_is_neither_compared_nor_kept(run):
+def test_the_outage_of_an_inconclusive_result_is_neither_compared_nor_stored(run):
     words(run())
-    assert [line.split()[0] for line in (*words(run("broken", (33.4, None))), *words(run()))] == ["No", "Kept"]
+    assert [line.split(" (")[0] for line in (*words(run("broken", (33.4, None))), *words(run()))] == [
+        "Newly inconclusive",
+        "Kept again",
+    ]
 
 
 @pytest.mark.parametrize(("status", "told"), [("broken", ["Kept"]), ("failed", ["Kept", "Shorter"])])
-def test_an_earlier_release_s_figure_counts_unless_its_result_was_unknown(run, tmp_path, status, told):
+def test_an_outage_from_an_earlier_release_counts_unless_it_was_inconclusive(run, tmp_path, status, told):
     old = {"run": 1, "promises": {"PG-102": status}, "outage": {"least": 33.4, "most": None}}
     (tmp_path / "latest").mkdir()
     (tmp_path / "latest" / changes.FILE).write_text(json.dumps({"format": 1, "scenarios": {"orders killed": [old]}}))
@@ -118,7 +121,7 @@ def test_an_earlier_release_s_figure_counts_unless_its_result_was_unknown(run, t
 
 def trends(results):
     found = changes.compare_and_keep(results).trends(read_failures(results))
-    return [[(one.outage.least, one.outage.promised) for one in points] for points in found]
+    return [[(point.outage.least, point.outage.promised) for point in points] for points in found]
 
 
 def test_a_trend_begins_with_the_figures_of_an_earlier_release_and_leaves_invalid_ones_out(run, tmp_path):
@@ -136,20 +139,20 @@ def test_a_trend_begins_with_the_figures_of_an_earlier_release_and_leaves_invali
     assert json.loads(file.read_text())["format"] == 1, "earlier releases go on reading it"
 
 
-def test_each_way_in_has_a_trend_of_its_own(run):
+def test_each_endpoint_has_its_own_trend(run):
     words(run(ways={"direct": (2.0, 2.1)}))
     assert trends(run(ways={"proxy": (9.0, 9.1), "direct": (3.0, 3.1)})) == [[(9.0, 30)], [(2.0, 30), (3.0, 30)]]
 
 
-def test_the_file_does_not_grow_without_end(run, tmp_path, monkeypatch):
+def test_the_history_file_is_bounded(run, tmp_path, monkeypatch):
     monkeypatch.setattr(changes, "_MAX_SCENARIOS", 1)
     for name in ("oldest", "older", *["killed"] * 14):
         words(run(name=name))
     kept = json.loads((tmp_path / "latest" / changes.FILE).read_text())["scenarios"]
-    assert {key: len(one) for key, one in kept.items()} == {"orders killed": 12, "orders older": 1}
+    assert {key: len(outcomes) for key, outcomes in kept.items()} == {"orders killed": 12, "orders older": 1}
 
 
-def test_other_subjects_scenarios_and_skips_do_not_come_between(run):
+def test_other_targets_scenarios_and_skips_do_not_change_the_baseline(run):
     words(run())
     assert words(run("failed", subject="billing")) == words(run("failed", name="smoke")) == words(run("skipped")) == []
     assert words(run("failed")) == ["Newly broken (PG-102): Away for <too> long."]
@@ -159,7 +162,7 @@ def test_other_subjects_scenarios_and_skips_do_not_come_between(run):
 def test_a_file_that_cannot_be_read_is_named_and_left_alone(run, tmp_path, text):
     (tmp_path / "latest").mkdir()
     (file := tmp_path / "latest" / changes.FILE).write_text(text)
-    assert "Remove it" in changes.compare_and_keep(run()).otherwise
+    assert "Delete it" in changes.compare_and_keep(run()).otherwise
     assert file.read_text() == text
 
 

@@ -22,8 +22,8 @@ from holdfast.report.charts import (
     FailoverChart,
     Span,
     _brackets,
-    _runs,
-    _window,
+    _merge_equal_outcomes,
+    _time_range,
     failover_chart,
 )
 
@@ -59,7 +59,7 @@ def texts(svg: str) -> list[str]:
     ]
 
 
-def test_it_says_what_happened_and_who_led(svg: str) -> None:
+def test_the_chart_names_the_fault_and_the_primaries(svg: str) -> None:
     shown = texts(svg)
     assert CHART.title in shown
     assert "db-0 led before, db-2 leads now" in shown
@@ -87,7 +87,7 @@ def test_limit_and_bar_are_measured_from_the_last_success_like_the_upper_bound()
 def test_the_axis_ends_soon_after_what_happened() -> None:
     long = [ChartPoint(float(t), FAIL if 0 < t < 20 else OK, 0.01) for t in range(-60, 300)]
     seen = replace(CHART, series=[ChartSeries("sales", long)], fault_until=300.0, marks=())
-    assert _window(seen) == pytest.approx((-8.2, 29.8 + 6))
+    assert _time_range(seen) == pytest.approx((-8.2, 29.8 + 6))
 
 
 def test_a_long_name_is_not_cut_off() -> None:
@@ -106,7 +106,7 @@ def test_it_counts_the_attempts_of_each_probe(svg: str) -> None:
     assert "1200 ok, 0 failed" in texts(svg)
 
 
-def test_every_ink_follows_the_page(svg: str) -> None:
+def test_every_colour_follows_light_and_dark_mode(svg: str) -> None:
     assert "prefers-color-scheme:dark" in svg
     drawing = re.sub(r"<style>svg.*?</style>", "", svg)
     for light, _ in (*_COLOURS.values(), *_PROBE_COLOURS):
@@ -118,9 +118,9 @@ def test_thousands_of_attempts_stay_small_and_come_out_the_same(svg: str) -> Non
     assert failover_chart(CHART) == svg
 
 
-def test_equal_outcomes_are_joined_and_a_hole_is_not() -> None:
+def test_equal_outcomes_are_merged_but_not_across_a_gap() -> None:
     made = [ChartPoint(t, OK, 0.01) for t in (0.0, 0.1, 0.2, 0.3, 5.0, 5.1)] + [ChartPoint(5.2, INFO, 0.01)]
-    assert [(round(start, 1), round(end, 1), outcome) for start, end, outcome in _runs(made)] == [
+    assert [(round(start, 1), round(end, 1), outcome) for start, end, outcome in _merge_equal_outcomes(made)] == [
         (0.0, 0.4, OK),
         (5.0, 5.2, OK),
         (5.2, 5.3, INFO),
@@ -139,11 +139,11 @@ def test_equal_outcomes_are_joined_and_a_hole_is_not() -> None:
     ],
     ids=lambda chart: chart.title,
 )
-def test_a_chart_of_little_can_be_drawn(chart: FailoverChart) -> None:
+def test_a_chart_with_little_data_can_be_drawn(chart: FailoverChart) -> None:
     assert chart.title in texts(failover_chart(chart))
 
 
 @pytest.mark.process
-def test_who_does_not_draw_does_not_load_the_drawing_library() -> None:
+def test_matplotlib_is_imported_only_for_drawing() -> None:
     code = "import sys, holdfast.report.charts, holdfast.report.formatter; print('matplotlib' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True).stdout.strip() == "False"

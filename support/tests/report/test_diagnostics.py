@@ -97,7 +97,7 @@ def test_events_come_in_the_order_in_which_they_happened() -> None:
     assert lines[3].endswith("Stopping container")
 
 
-def test_instances_and_machines_say_why() -> None:
+def test_pod_and_node_tables_show_reasons() -> None:
     killed = {"lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137, "finishedAt": stamp(5)}}}
     waiting = {"state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 10s"}}}
     found = named(collect(FakeCluster(pods=[pod("db-0", restarts=2, ready=False, **killed, **waiting)]), "shop"))
@@ -119,21 +119,24 @@ def test_logs_of_present_and_former_containers_are_redacted() -> None:
     assert ("db-1", False, 60) in cluster.asked
 
 
-def test_only_the_parts_concerned_each_once() -> None:
+def test_only_selected_pods_are_collected_each_once() -> None:
     pods = {"app=db": [pod("db-0"), pod("db-1")], "role=leader": [pod("db-0")]}
     cluster = FakeCluster(pods=pods)
     collect(cluster, "shop", ["app=db", "role=leader"])
     assert [name for name, _, _ in cluster.asked] == ["db-0", "db-1"]
 
 
-def test_instances_in_trouble_come_first_and_what_is_left_out_is_named() -> None:
+def test_unhealthy_pods_come_first_and_omitted_logs_are_listed() -> None:
     pods = [pod(f"db-{number}") for number in range(5)] + [pod("db-9", ready=False)]
     ticks = iter(range(100))
     found = collect(FakeCluster(pods=pods), "shop", within=3, clock=lambda: float(next(ticks)))
     logs = [attachment.name for attachment in found if attachment.name.startswith("log of")]
     assert logs == ["log of db-9 / main", "log of db-0 / main"]
     assert found[-1].name == "logs left out"
-    assert found[-1].body.splitlines() == ["Left out after 3 s or 600 kB:", *(f"db-{n} / main" for n in range(1, 5))]
+    assert found[-1].body.splitlines() == [
+        "Logs left out, because collection stops after 3 s or 600 kB:",
+        *(f"db-{n} / main" for n in range(1, 5)),
+    ]
 
 
 def test_a_long_log_keeps_its_end_and_says_so() -> None:
@@ -151,7 +154,7 @@ def test_all_logs_together_are_bounded() -> None:
     assert "logs left out" in named(found)
 
 
-def test_nothing_that_cannot_be_read_raises() -> None:
+def test_api_errors_are_not_raised() -> None:
     refused = Forbidden(403, "Forbidden", "pods is forbidden")
     found = named(collect(FakeCluster(events=refused, nodes=refused, pods=refused), "shop"))
     assert found == {
@@ -173,7 +176,7 @@ def test_a_log_that_is_gone_is_left_out_and_one_that_fails_is_named() -> None:
     )
 
 
-def test_no_events_and_no_output_are_said() -> None:
+def test_empty_events_and_logs_get_a_note() -> None:
     found = named(collect(FakeCluster(pods=[pod("db-0")], log=""), "shop"))
     assert found["events, in order"] == "none in the last 300 s"
-    assert found["log of db-0 / main"] == "(nothing written in this time)"
+    assert found["log of db-0 / main"] == "(no log output in this period)"

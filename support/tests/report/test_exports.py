@@ -44,7 +44,7 @@ def play(test):  # noqa: F811
 def exported(folder: Path) -> tuple[dict, dict[str, list]]:
     """The document, and the samples by name."""
     families = text_string_to_metric_families((folder / "metrics.prom").read_text())
-    samples = {one.name.removeprefix("holdfast_"): one.samples for one in families}
+    samples = {family.name.removeprefix("holdfast_"): family.samples for family in families}
     return json.loads((folder / "results.json").read_text()), samples
 
 
@@ -90,17 +90,17 @@ def three_scenarios() -> None:
     ],
     ids=["green", "red", "unknown", "stopped", "refused"],
 )
-def test_they_agree_with_summary_and_exit_code(play, tmp_path, code, told, verdicts) -> None:
+def test_exports_agree_with_summary_and_exit_code(play, tmp_path, code, told, verdicts) -> None:
     ended = play(code, told)
     assert state(tmp_path / "latest") == (True, ended.code == 0)
     document, samples = exported(tmp_path / "latest")
     assert (document["headline"] if told else document["notes"][0]) in ended.summary
-    assert [one["verdict"] for one in document["promises"] if one["id"] == "WB-101"] == verdicts
-    labels = [one.labels for one in samples.get("promise_verdict", ())]
-    assert {(one["promise"], one["verdict"]) for one in labels} == {
-        (one["id"], one["verdict"]) for one in document["promises"]
+    assert [promise["verdict"] for promise in document["promises"] if promise["id"] == "WB-101"] == verdicts
+    labels = [sample.labels for sample in samples.get("promise_verdict", ())]
+    assert {(entry["promise"], entry["verdict"]) for entry in labels} == {
+        (entry["id"], entry["verdict"]) for entry in document["promises"]
     }
-    assert sum(one.value for one in samples.get("promises", ())) == len(labels)
+    assert sum(sample.value for sample in samples.get("promises", ())) == len(labels)
 
 
 def test_an_old_result_is_exported_with_its_cause_and_advice(play, tmp_path) -> None:
@@ -127,7 +127,7 @@ def test_a_crashed_run_is_not_green_and_no_report_makes_it_so(play, tmp_path, mo
     assert (run.report_again(), state(tmp_path / "latest")) == (0, (False, False))
 
 
-def test_running_the_reds_again_does_not_finish_a_killed_run(play, tmp_path, monkeypatch) -> None:
+def test_rerunning_failures_does_not_finish_a_killed_run(play, tmp_path, monkeypatch) -> None:
     def crash() -> None:
         (folders.results_dir() / "a-result.json").write_text(json.dumps(result("failed")))
         raise MemoryError
@@ -143,7 +143,7 @@ def test_running_the_reds_again_does_not_finish_a_killed_run(play, tmp_path, mon
     assert state(tmp_path / "latest") == (True, False)
 
 
-def test_they_are_written_without_node(play, tmp_path, monkeypatch) -> None:
+def test_exports_are_written_without_nodejs(play, tmp_path, monkeypatch) -> None:
     failing = MagicMock(side_effect=Refusal("Node is missing.", "Get it.", ExitCode.BUILD_FAILED))
     monkeypatch.setattr(conclusion, "build_report", failing)
     assert play(1, result("failed")).code == ExitCode.BUILD_FAILED
@@ -151,15 +151,18 @@ def test_they_are_written_without_node(play, tmp_path, monkeypatch) -> None:
 
 
 @pytest.mark.servers
-def test_figures_are_valid_metrics_and_what_is_unknown_has_none(play, tmp_path) -> None:
+def test_measurements_are_valid_metrics_and_inconclusive_results_have_none(play, tmp_path) -> None:
     play(1, meanwhile=three_scenarios)
     document, samples = exported(tmp_path / "latest")
     checks = {
-        one["verdict"]: (one["writes_lost"], [o["upper_s"] for o in one["outages"]]) for one in document["checks"]
+        check["verdict"]: (check["writes_lost"], [outage["upper_s"] for outage in check["outages"]])
+        for check in document["checks"]
     }
     assert checks == {"kept": (0, [2.0]), "broken": (3, [None]), "not known": (None, [])}
     values = {
-        name: [one.value for one in own] for name, own in samples.items() if name.startswith(("outage", "writes"))
+        name: [sample.value for sample in family]
+        for name, family in samples.items()
+        if name.startswith(("outage", "writes"))
     }
     assert values == {
         "outage_lower_bound_seconds": [40, 1.5],
@@ -182,9 +185,13 @@ def test_the_manual_has_every_key_and_gauge_and_no_other(play, tmp_path, monkeyp
     def keys(value: dict, place: str):
         for key, entry in value.items():
             if isinstance(entry, list) and entry and isinstance(entry[0], dict):
-                yield from (found for one in entry for found in keys(one, f"{place}.{key}".lstrip(".")))
+                yield from (found for item in entry for found in keys(item, f"{place}.{key}".lstrip(".")))
             elif key == "restore":
-                yield from (("checks.restore", one) for what, its in (entry or {}).items() for one in (what, *its))
+                yield from (
+                    ("checks.restore", name)
+                    for quantity, fields in (entry or {}).items()
+                    for name in (quantity, *fields)
+                )
             elif key != "outages":  # of a check without any
                 yield place, key
 

@@ -1,4 +1,4 @@
-"""The figures of a run: how quickly customers were served, and what the system used."""
+"""The latency and resource usage of a run."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from support.tests.fakes.shop_profile import SHOP
 from support.tests.patience import HUNG_S
 
 
-def test_percentiles_are_those_of_all_answers_together(tmp_path: Path) -> None:
+def test_percentiles_are_computed_over_all_responses(tmp_path: Path) -> None:
     """They cannot be averaged: here that would give 505 ms for 95 % of the answers."""
     slow, quick = ({1000: 10}, {10: 990})
     for number, took in enumerate((slow, quick)):
@@ -33,12 +33,12 @@ def test_percentiles_are_those_of_all_answers_together(tmp_path: Path) -> None:
     assert (both.within(95), both.within(99), both.within(100)) == (10, 10, 1000)
 
 
-def test_who_got_nothing_waited_for_no_answer() -> None:
+def test_failed_requests_have_no_latency() -> None:
     nobody = Answers.of("sales", "always", 1.0, [None, None])
     assert (nobody.failed, nobody.served, nobody.average, nobody.within(95)) == (2, 0, 0, 0)
 
 
-def test_customers_before_a_failure_are_told_from_those_since(monkeypatch) -> None:
+def test_latencies_before_and_after_a_fault_are_separate(monkeypatch) -> None:
     run = ended(attempts("sales", away=12.0))
     run.journal.marks = {"after": FAULT + 1, "before": FAULT}
     attached = []
@@ -65,10 +65,10 @@ def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str
 def test_a_part_that_was_missing_from_a_sample_is_no_larger_than_the_total() -> None:
     web, cache = (0.4, 90.0), (0.1, 10.0)
     found = _added_up([{"web": web, "cache": cache, "altogether": (0.5, 100.0)}, {"cache": cache, "altogether": cache}])
-    assert [(one.part, one.memory) for one in found] == [("cache", 10), ("web", 45), ("altogether", 55)]
+    assert [(usage.part, usage.memory) for usage in found] == [("cache", 10), ("web", 45), ("altogether", 55)]
 
 
-def test_the_use_of_each_part_is_added_up_over_its_instances(tmp_path: Path) -> None:
+def test_usage_of_a_workload_is_summed_over_its_pods(tmp_path: Path) -> None:
     cluster = FakeCluster()
     for name, cores, memory in (
         ("redis-0", "250m", "512Mi"),
@@ -81,7 +81,7 @@ def test_the_use_of_each_part_is_added_up_over_its_instances(tmp_path: Path) -> 
         cluster.put("podmetrics", told, SHOP.cluster.namespace)
     seen = measured(tmp_path, cluster.as_cluster, {"jewelry-shop": SHOP})
     assert seen.samples == 1
-    assert [(one.part, one.most_cores, one.memory / 2**30) for one in seen.parts] == [
+    assert [(usage.part, usage.most_cores, usage.memory / 2**30) for usage in seen.parts] == [
         ("cache", 1.0, 1.0),
         ("cache watcher", 0.0015, 1.0),
         ("everything else", 0.0, 1.0),
@@ -89,12 +89,12 @@ def test_the_use_of_each_part_is_added_up_over_its_instances(tmp_path: Path) -> 
     ]
 
 
-def test_what_cannot_be_measured_ends_no_run_and_has_its_reason(tmp_path: Path) -> None:
+def test_unmeasurable_usage_has_a_reason_and_does_not_stop_the_run(tmp_path: Path) -> None:
     def refuse() -> Cluster:
         raise Forbidden(403, "Forbidden", "pods.metrics.k8s.io is forbidden")
 
     assert "pods.metrics.k8s.io is forbidden" in measured(tmp_path, refuse, {"jewelry-shop": SHOP}).missing
     absent = mock.Mock(**{"list.side_effect": NotFound(404, "no Kubernetes answer", "404 page not found")})
     assert "has no metrics API" in measured(tmp_path, lambda: absent, {"jewelry-shop": SHOP}).missing
-    assert measured(tmp_path, FakeCluster().as_cluster, {"jewelry-shop": SHOP}).missing.endswith("of any instance")
+    assert measured(tmp_path, FakeCluster().as_cluster, {"jewelry-shop": SHOP}).missing.endswith("for any pod")
     assert read_use(tmp_path / "elsewhere").missing == "only `holdfast test` measures it"

@@ -65,12 +65,12 @@ def result_with(explanation: Explanation, **changes) -> Result:
 
 
 def verdict(*results: Result) -> RunVerdict:
-    return judge({one.id: one.system for one in PROMISES.values()}, {"JS-1": 1, "JS-2": 1}, results)
+    return judge({promise.id: promise.system for promise in PROMISES.values()}, {"JS-1": 1, "JS-2": 1}, results)
 
 
 def run_with(*results: Result, failures=(), writes=None) -> Run:
     """The failures and the writes are those of the first result."""
-    checks = [Check(one) for one in results]
+    checks = [Check(result) for result in results]
     if failures or writes:
         checks[0] = Check(results[0], "the database crashes", failures, writes)
     return run_of(verdict(*results), checks, {"holdfast": "1.2", "Images of shop": "shop:<7>"}, PROMISES)
@@ -81,19 +81,19 @@ def page(*results: Result, outage: PublishedOutage | None = None, writes=None) -
     return render(run_with(*results, failures=failures, writes=writes), None, ANSWERS, USED).split("</style>")[1]
 
 
-def words_of(told: str) -> str:
-    return " ".join(html.unescape(re.sub("<[^>]+>", " ", told)).split())
+def words_of(rendered: str) -> str:
+    return " ".join(html.unescape(re.sub("<[^>]+>", " ", rendered)).split())
 
 
-def test_what_is_broken_stands_first_with_its_cause_and_the_way_to_check_it_again() -> None:
-    told = words_of(page(KEPT, LOST))
+def test_a_broken_promise_comes_first_with_its_cause_and_rerun_command() -> None:
+    rendered = words_of(page(KEPT, LOST))
     for words in (
         "1 promise is broken shop ✕ 1 broken ✓ 1 kept",
         f"A ring is missing. {PROMISED} No <ring> is lost. JS-2 {WHY} nobody copies",
         "Run again holdfast test --context staging --tags @JS-2 Evidence",
     ):
-        assert words in told
-    assert "9 rings" not in told, "details are behind the link"
+        assert words in rendered
+    assert "9 rings" not in rendered, "details are behind the link"
 
 
 def test_no_command_is_made_up_for_a_result_that_does_not_name_its_cluster() -> None:
@@ -101,14 +101,14 @@ def test_no_command_is_made_up_for_a_result_that_does_not_name_its_cluster() -> 
 
 
 def test_requests_of_which_none_was_answered_have_no_response_time() -> None:
-    told = render(run_with(KEPT), None, [Answers("sales", "while something was broken", 20.0, 400, {})])
-    assert "0.0 no answer no answer no answer 100.00 %" in words_of(told)
+    rendered = render(run_with(KEPT), None, [Answers("sales", "while something was broken", 20.0, 400, {})])
+    assert "0.0 no answer no answer no answer 100.00 %" in words_of(rendered)
 
 
 def test_the_fix_and_its_proof_can_be_copied_as_they_stand() -> None:
-    told = page(result_with(replace(MISSING_RING, advice=FIX)))
-    assert [html.unescape(one) for one in re.findall("<pre>(.*?)</pre>", told, re.S)[:2]] == [PATCH, FIX.prove]
-    assert f"{CHANGE} Turn copies on." in words_of(told)
+    rendered = page(result_with(replace(MISSING_RING, advice=FIX)))
+    assert [html.unescape(block) for block in re.findall("<pre>(.*?)</pre>", rendered, re.S)[:2]] == [PATCH, FIX.prove]
+    assert f"{CHANGE} Turn copies on." in words_of(rendered)
 
 
 def test_what_happened_meanwhile_is_shown_only_without_a_cause() -> None:
@@ -119,8 +119,8 @@ def test_what_happened_meanwhile_is_shown_only_without_a_cause() -> None:
 
 def test_an_old_result_is_shown_without_the_entries_of_the_ledger() -> None:
     seen = "no copy; writes-000016 was answered; db-0: 9 confirmed, 0 phantom"
-    told = words_of(page(replace(LOST, message=f"Lost.\nSeen:      {seen}\nMeanwhile: the disk is full")))
-    assert f"{SEEN} no copy {MEANWHILE} the disk is full" in told
+    rendered = words_of(page(replace(LOST, message=f"Lost.\nSeen:      {seen}\nMeanwhile: the disk is full")))
+    assert f"{SEEN} no copy {MEANWHILE} the disk is full" in rendered
 
 
 @pytest.mark.parametrize(
@@ -135,7 +135,7 @@ def test_an_old_result_is_shown_without_the_entries_of_the_ledger() -> None:
     ],
 )
 def test_subjects_have_plain_names_and_their_profile_only_where_it_tells_them_apart(subjects, names) -> None:
-    assert [one.name for one in named(subjects).values()] == names
+    assert [target.name for target in named(subjects).values()] == names
 
 
 def test_one_failure_can_keep_one_promise_and_break_another() -> None:
@@ -153,13 +153,13 @@ def test_a_green_row_of_the_matrix_says_that_another_check_has_broken_its_promis
 
 def test_many_failures_make_several_matrices_and_none_is_left_out() -> None:
     results = [replace(KEPT, uuid=str(number)) for number in range(19)]
-    run = run_of(verdict(*results), [Check(one, f"fault {one.uuid}") for one in results], {}, PROMISES)
-    assert [one.count("</i> kept") for one in matrices(run, "shop")] == [4, 5, 5, 5]
+    run = run_of(verdict(*results), [Check(result, f"fault {result.uuid}") for result in results], {}, PROMISES)
+    assert [matrix.count("</i> kept") for matrix in matrices(run, "shop")] == [4, 5, 5, 5]
 
 
 def test_an_auditor_finds_writes_skips_and_versions_and_no_claim_of_compliance() -> None:
     skipped = replace(LOST, status="skipped", message="it needs three nodes")
-    told = words_of(page(KEPT, skipped, outage=WAITED, writes=Writes(4927, 0)))
+    rendered = words_of(page(KEPT, skipped, outage=WAITED, writes=Writes(4927, 0)))
     for words in (
         "none of 4,927 lost",
         "Rings stay JS-2 it needs three nodes",
@@ -167,7 +167,7 @@ def test_an_auditor_finds_writes_skips_and_versions_and_no_claim_of_compliance()
         "Version of holdfast 1.2 Version of Kubernetes not recorded Images of shop shop:<7>",
         "It is no certificate",
     ):
-        assert words in told
+        assert words in rendered
 
 
 def test_the_words_of_users_and_servers_are_escaped_and_redacted() -> None:
@@ -176,8 +176,8 @@ def test_the_words_of_users_and_servers_are_escaped_and_redacted() -> None:
     red = result_with(explanation, name=bad, subject=bad)
     checks = [Check(red, bad, [Failure(bad, red, replace(WAITED, who=bad, after=bad, risk=bad))])]
     run = replace(run_of(verdict(red), checks, {"Kubernetes": bad, "run": bad}, PROMISES), caveats=[bad])
-    for told in (render(run), without_results(bad)):
-        assert ("&lt;img" in told, "<img" in told, "hunter2" in told) == (True, False, False)
+    for rendered in (render(run), without_results(bad)):
+        assert ("&lt;img" in rendered, "<img" in rendered, "hunter2" in rendered) == (True, False, False)
 
 
 @pytest.mark.parametrize(
@@ -188,13 +188,13 @@ def test_writes_count_as_they_were_last_read_by_a_step_that_judged_them(tmp_path
     for name, missing in (("early", 3), ("last", 0)):
         (tmp_path / name).write_text(json.dumps({"the list": {"confirmed": 12, "lost": missing}}))
     attached = [{"name": "Writes confirmed and lost", "source": name} for name in ("early", "last")]
-    assert writes_of({"steps": [{"status": one, "attachments": attached} for one in statuses]}, tmp_path) == lost
+    assert writes_of({"steps": [{"status": status, "attachments": attached} for status in statuses]}, tmp_path) == lost
 
 
-def test_settings_that_are_too_slow_stand_before_what_the_fault_has_done() -> None:
+def test_slow_settings_are_listed_before_the_effects_of_the_fault() -> None:
     cause = budget("takeover", ("down-after", 60)).cause(30)
-    told = page(result_with(Explanation("It took too long.", causes=["2 of 3 replicas"], observations=[cause])))
-    assert told.index("down-after 60") < told.index("2 of 3 replicas")
+    rendered = page(result_with(Explanation("It took too long.", causes=["2 of 3 replicas"], observations=[cause])))
+    assert rendered.index("down-after 60") < rendered.index("2 of 3 replicas")
 
 
 @pytest.mark.parametrize(
@@ -202,16 +202,16 @@ def test_settings_that_are_too_slow_stand_before_what_the_fault_has_done() -> No
     [
         ([KEPT], "Every check is green, but 1 promise is not fully checked"),
         ([KEPT, replace(KEPT, promises=["JS-2"])], "Every promise is kept"),
-        ([KEPT, replace(LOST, status="broken")], "1 promise could not be judged"),
+        ([KEPT, replace(LOST, status="broken")], "1 promise is inconclusive"),
         ([KEPT, replace(LOST, status="broken", promises=[])], "No promise is broken, but something else went wrong"),
         ([replace(KEPT, status="skipped")], "No promise was checked"),
         ([], "No promise was checked"),
     ],
 )
 def test_the_headline_is_true_for_every_run(results: list[Result], headline: str) -> None:
-    told = page(*results)
-    assert f"</i>{headline}</h1>" in told
-    assert ('<h1 class="kept">' in told) == (headline == "Every promise is kept")
+    rendered = page(*results)
+    assert f"</i>{headline}</h1>" in rendered
+    assert ('<h1 class="kept">' in rendered) == (headline == "Every promise is kept")
 
 
 @pytest.mark.parametrize(
@@ -220,7 +220,7 @@ def test_the_headline_is_true_for_every_run(results: list[Result], headline: str
         (WAITED, "kept", "20.10 to 20.40 s"),
         (replace(WAITED, least=0.0, most=0.1), "kept", "at most 0.10 s"),
         (replace(WAITED, most=30.2), "not-known", "20.10 to 30.20 s"),
-        (replace(WAITED, most=None), "not-known", "at least 20.10 s, and not over when the observation ended"),
+        (replace(WAITED, most=None), "not-known", "at least 20.10 s with no recovery observed"),
         (replace(WAITED, least=31.0, most=31.5), "broken", "31.00 to 31.50 s"),
         (replace(WAITED, most=29.0), "kept", "customers wait 20.10 to 29.00 s. That is close to the 30 s promised."),
         (
@@ -233,48 +233,48 @@ def test_the_headline_is_true_for_every_run(results: list[Result], headline: str
 def test_each_failure_shows_how_long_customers_waited_beside_the_promise(
     outage: PublishedOutage, style: str, words: str
 ) -> None:
-    told = page(KEPT, outage=outage)
-    assert "The database crashes" in told
-    assert "promised 30 s" in told
-    assert f'<div class="bar {style}"' in told
-    assert words in told
+    rendered = page(KEPT, outage=outage)
+    assert "The database crashes" in rendered
+    assert "promised 30 s" in rendered
+    assert f'<div class="bar {style}"' in rendered
+    assert words in rendered
 
 
 def test_an_outage_without_a_limit_has_no_bar_and_says_what_it_is() -> None:
-    told = page(LOST, outage=replace(WAITED, promised=None))
-    assert 'class="bar' not in told
-    assert "not judged by its length Sales at the entrance, the longest time in which none was served" in words_of(told)
+    rendered = page(LOST, outage=replace(WAITED, promised=None))
+    assert 'class="bar' not in rendered
+    assert "no time limit Sales at the entrance, the longest time in which none was served" in words_of(rendered)
 
 
-def test_two_figures_of_one_failure_say_from_when_each_counts() -> None:
+def test_two_outages_of_one_fault_each_name_their_start() -> None:
     later = Failure("the database crashes (after it was back)", KEPT, replace(WAITED, after="it was back"))
     whole = Failure("the database crashes", KEPT, replace(WAITED, promised=None))
-    told = render(run_with(KEPT, failures=[later, whole]))
-    assert re.findall("counted from [^<]*", told) == ["counted from when it was back", "counted from the failure"]
+    rendered = render(run_with(KEPT, failures=[later, whole]))
+    assert re.findall("counted from [^<]*", rendered) == ["counted from when it was back", "counted from the failure"]
 
 
 def test_two_checks_of_one_failure_are_told_apart() -> None:
-    checks = [Check(one, "it crashes", [Failure("it crashes", one, WAITED)]) for one in (KEPT, LOST)]
-    told = render(run_of(verdict(KEPT, LOST), checks, {}, PROMISES))
-    assert re.findall("In the check: ([^<]*)", told) == ["Sales go on", "Rings stay"]
+    checks = [Check(result, "it crashes", [Failure("it crashes", result, WAITED)]) for result in (KEPT, LOST)]
+    rendered = render(run_of(verdict(KEPT, LOST), checks, {}, PROMISES))
+    assert re.findall("In the check: ([^<]*)", rendered) == ["Sales go on", "Rings stay"]
 
 
-def test_what_was_not_measured_is_said() -> None:
-    told = page(KEPT)
-    assert "Not measured: nothing was broken on purpose" in told
+def test_missing_measurements_are_explained() -> None:
+    rendered = page(KEPT)
+    assert "Not measured: nothing was broken on purpose" in rendered
     unmeasured = render(run_with(KEPT), used=Used(missing="the account may not <look>"))
     assert "Not measured: nobody came often enough" in unmeasured
     assert "Not measured: the account may not &lt;look&gt;." in unmeasured
 
 
 @pytest.mark.parametrize("commands", [[], ["holdfast test --context staging"]])
-def test_the_command_of_a_whole_run_is_this_installation_s_or_none(commands) -> None:
-    told = render(run_of(verdict(KEPT), [Check(KEPT)], {COMMAND: commands[0]} if commands else {}, PROMISES))
-    assert "A whole run adds those that fit this platform" in told
-    assert re.findall("<pre>(.*?)</pre>", told) == commands
+def test_the_full_run_command_is_shown_only_if_it_was_recorded(commands) -> None:
+    rendered = render(run_of(verdict(KEPT), [Check(KEPT)], {COMMAND: commands[0]} if commands else {}, PROMISES))
+    assert "A whole run adds those that fit this platform" in rendered
+    assert re.findall("<pre>(.*?)</pre>", rendered) == commands
 
 
-def test_equal_reds_are_one_card_a_change_is_given_once_and_the_header_counts_both() -> None:
+def test_identical_failures_share_a_card_and_a_fix_but_are_both_counted() -> None:
     def red(name: str, status: str, words: str) -> Result:
         steps = (
             Suggestion("[no-copy] Save first.", codes=["no-copy"]),
@@ -283,13 +283,17 @@ def test_equal_reds_are_one_card_a_change_is_given_once_and_the_header_counts_bo
         explanation = Explanation(words, advice=Advice(steps, f"prove {name}"))
         return result_with(explanation, name=name, status=status)
 
-    told = page(red("a", "failed", "Lost."), red("b", "broken", "Refused."), red("c", "broken", "Refused."))
-    assert re.findall("<pre>(.*?)</pre>", html.unescape(told), re.S) == ["copies: 1", "prove a", "prove b &&\nprove c"]
-    assert (told.count("Refused."), told.count("[no-copy] The same as above.")) == (1, 1)
-    assert "1 broken ○ 1 not run 2 checks of what is broken could not be judged" in words_of(told)
+    rendered = page(red("a", "failed", "Lost."), red("b", "broken", "Refused."), red("c", "broken", "Refused."))
+    assert re.findall("<pre>(.*?)</pre>", html.unescape(rendered), re.S) == [
+        "copies: 1",
+        "prove a",
+        "prove b &&\nprove c",
+    ]
+    assert (rendered.count("Refused."), rendered.count("[no-copy] The same as above.")) == (1, 1)
+    assert "1 broken ○ 1 not run 2 checks of broken promises are inconclusive" in words_of(rendered)
 
 
-def test_what_broke_afterwards_is_said_once_and_does_not_hide_what_the_check_has_seen() -> None:
+def test_a_later_error_appears_once_and_does_not_hide_the_observations() -> None:
     restart = "web-1 has restarted once"
     first = Explanation("Turned away.", observations=["no preStop hook"])
     both = first.followed_by(Explanation("A restart.", observations=[restart]), AFTERWARDS)
@@ -301,39 +305,39 @@ def test_what_broke_afterwards_is_said_once_and_does_not_hide_what_the_check_has
 @pytest.mark.parametrize(
     ("failed", "words"),
     [
-        (0, "no request failed, with at most 2.59 s between two answers"),
-        (406, "406 requests failed, away for at most 2.59 s"),
+        (0, "no request failed, with at most 2.59 s between two responses"),
+        (406, "406 requests failed, down for at most 2.59 s"),
         (None, "at most 2.59 s"),
     ],
 )
-def test_a_wait_without_a_limit_says_whether_requests_failed(failed, words) -> None:
+def test_an_outage_without_a_limit_says_whether_requests_failed(failed, words) -> None:
     assert f"<b>{words}</b>" in page(KEPT, outage=PublishedOutage("pages", 0.0, 2.59, None, 3000, failed=failed))
 
 
 def test_response_times_errors_and_use_have_their_units_and_the_number_of_samples() -> None:
-    told = page(KEPT)
+    rendered = page(KEPT)
     for row in (
         "sales in normal operation|400|20.0|24 ms|20 ms|100 ms|0.00 %",
         "sales while something was broken|400|9.8|35 ms|20 ms|20 ms|2.00 %",
         "database|0.50|1.25|1024 MiB|2048 MiB",
     ):
-        assert row.replace("|", " ") in words_of(told)
-    assert "12 samples, one every 15 seconds, from the metrics API of the cluster" in told
+        assert row.replace("|", " ") in words_of(rendered)
+    assert "12 samples, one every 15 seconds, from the metrics API of the cluster" in rendered
 
 
 def test_failures_with_one_reason_are_one_recommendation() -> None:
     risky = replace(WAITED, risk="the settings allow 63 s")
     failures = [Failure("the database crashes", KEPT, risky), Failure("its machine stops", KEPT, risky)]
-    told = render(run_with(KEPT, failures=failures))
-    assert "When the database crashes, or when its machine stops, the settings allow 63 s." in told
+    rendered = render(run_with(KEPT, failures=failures))
+    assert "When the database crashes, or when its machine stops, the settings allow 63 s." in rendered
 
 
-def test_a_failure_is_told_in_the_words_of_its_scenario(tmp_path: Path) -> None:
+def test_a_fault_is_described_by_its_when_steps(tmp_path: Path) -> None:
     (tmp_path / "x.json").write_text(json.dumps(asdict(WAITED)))
     attached = {"attachments": [{"name": "How long customers waited", "source": "x.json"}]}
     names = ("Given customers buy", "When the database crashes", "And this machine crashes", "Then sales go on")
     steps = [{"name": name} for name in names]
-    told = {"name": "Sales go on", "status": "passed", "steps": [*steps[:3], steps[3] | {"steps": [attached]}]}
-    (tmp_path / "1-result.json").write_text(json.dumps(told))
+    rendered = {"name": "Sales go on", "status": "passed", "steps": [*steps[:3], steps[3] | {"steps": [attached]}]}
+    (tmp_path / "1-result.json").write_text(json.dumps(rendered))
     (failure,) = read_failures(tmp_path)
     assert (failure.what, failure.outage) == ("the database crashes, then a machine crashes", WAITED)

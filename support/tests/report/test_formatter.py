@@ -144,7 +144,7 @@ def test_a_run_with_nothing_red_ends_with_zero(tmp_path: Path, tags: str) -> Non
     assert {result["status"] for result in run.results.values()} <= {"passed"}
 
 
-def test_scenarios_that_nobody_asked_for_are_not_in_the_report(mixture: Run, tmp_path: Path) -> None:
+def test_deselected_scenarios_are_not_in_the_report(mixture: Run, tmp_path: Path) -> None:
     assert "Nobody asked for this one" not in mixture.results
     run = behave(tmp_path, "--name", "Passes after all of it")
     assert {name for name in run.results if not name.startswith("Around")} == {"Passes after all of it"}
@@ -164,7 +164,7 @@ def test_a_scenario_is_filed_under_system_capability_and_rule(mixture: Run) -> N
     assert labels(mixture.results["Passes outside of a rule"], "story") == []
 
 
-def test_promises_are_labels_and_tags_for_behave_stay_away(mixture: Run) -> None:
+def test_promises_become_labels_and_internal_tags_are_hidden(mixture: Run) -> None:
     result = mixture.results["Passes inside a rule"]
     assert labels(result, "requirement") == ["JS-501", "JS-504"]
     assert labels(result, "tag") == ["JS-501", "JS-504", "smoke"]
@@ -185,7 +185,7 @@ def test_descriptions_of_scenario_rule_and_capability_are_shown(mixture: Run) ->
     assert f"**Promised (JS-504):** {promises()['JS-504'].title}" in inside
 
 
-def test_a_failure_speaks_to_the_owner_first_and_keeps_the_trace_apart(mixture: Run) -> None:
+def test_a_failure_starts_with_its_headline_and_has_a_separate_trace(mixture: Run) -> None:
     details = mixture.results["Fails inside a rule"]["statusDetails"]
     explanation = explanation_in(mixture.results["Fails inside a rule"])
     assert details["message"] == str(explanation)
@@ -204,20 +204,20 @@ def test_a_failure_speaks_to_the_owner_first_and_keeps_the_trace_apart(mixture: 
         ("Fails without a word", ["A check failed without saying what it expected."]),
         (
             "Breaks in a step",
-            ["Not judged: something other than the promise broke first.", "RuntimeError: the probe did"],
+            ["Inconclusive: an error occurred before the promise could be checked.", "RuntimeError: the probe did"],
         ),
         ("Is not known", ["Nobody knows whether orders were lost: only 17 were confirmed before the fault."]),
         ("Is refused", ["Nothing of the part scheduler would be left. Let it have two."]),
         ("Is refused before it begins", ["A quarantine has ended. Repair the scenario.", "In before_scenario."]),
-        ("May not look", ["Not judged: Forbidden (403): pods is forbidden"]),
+        ("May not look", ["Inconclusive: Forbidden (403): pods is forbidden"]),
         ("Quotes half a character", ["The shop calls it Ring \N{REPLACEMENT CHARACTER} "]),
-        ("Has no step", ["Not judged", 'No step is written for the sentence "nobody wrote this one".']),
+        ("Has no step", ["Inconclusive", 'No step definition matches "nobody wrote this one".']),
         ("Sees a broken promise after its run was taken for dead", ["The cluster takes this run for dead."]),
-        ("Breaks after a step", ["Not judged", "RuntimeError: evidence could not be kept"]),
-        ("Breaks before it begins", ["Not judged", "In before_scenario: RuntimeError: no room for this scenario"]),
+        ("Breaks after a step", ["Inconclusive", "RuntimeError: evidence could not be kept"]),
+        ("Breaks before it begins", ["Inconclusive", "In before_scenario: RuntimeError: no room for this scenario"]),
         (
             "Breaks after its end",
-            ["What follows it failed.", "In after_scenario: RuntimeError: events could not be read"],
+            ["The clean-up failed.", "In after_scenario: RuntimeError: events could not be read"],
         ),
         (
             "Breaks an invariant",
@@ -232,7 +232,7 @@ def test_a_failure_speaks_to_the_owner_first_and_keeps_the_trace_apart(mixture: 
         ("Skipped on the way", ["nothing left to compare"]),
         (
             "Around the capability: Cannot be prepared",
-            ["Not judged", "In before_feature: RuntimeError: the capability"],
+            ["Inconclusive", "In before_feature: RuntimeError: the capability"],
         ),
         (
             "Around the capability: Cannot be cleaned up",
@@ -240,7 +240,7 @@ def test_a_failure_speaks_to_the_owner_first_and_keeps_the_trace_apart(mixture: 
         ),
         (
             "Around the rule: Cannot be prepared either",
-            ["Not judged", "In before_rule: RuntimeError: the rule could not"],
+            ["Inconclusive", "In before_rule: RuntimeError: the rule could not"],
         ),
     ],
 )
@@ -265,7 +265,7 @@ def test_a_broken_promise_stays_the_first_line_when_clean_up_fails_too(mixture: 
     assert '"close_probe": OSError' in of_clean_up.text
 
 
-def test_what_a_sentence_tells_has_no_stack_trace_anywhere(mixture: Run) -> None:
+def test_a_self_explanatory_error_has_no_stack_trace_anywhere(mixture: Run) -> None:
     cases = mixture.junit.iter("testcase")
     junit = {case.attrib["name"]: ElementTree.tostring(case, encoding="unicode") for case in cases}
     for name in ("Is refused", "May not look", "Is not known"):
@@ -338,7 +338,7 @@ def test_chart_and_figures_are_read_on_the_page_without_opening_anything(mixture
     assert "<td>Its settings allow</td><td>29 s</td><td>ttl 20 s" in shown
 
 
-def test_whom_a_red_result_concerns_is_a_label(mixture: Run) -> None:
+def test_a_failure_is_labelled_with_its_category(mixture: Run) -> None:
     concerns = {name: labels(mixture.results[name], "concerns") for name in EXPECTED}
     assert concerns["Fails inside a rule"] == ["product"]
     assert concerns["Breaks an invariant"] == ["product"]
@@ -363,7 +363,9 @@ def test_an_error_before_the_first_scenario_is_reported(tmp_path: Path) -> None:
         "The run as a whole: before_all": "broken"
     }
     errors = [error["message"] for item in run.globals for error in item.get("errors", [])]
-    assert errors == ["Not judged: something other than the promise broke first.\nRuntimeError: no platform answers"]
+    assert errors == [
+        "Inconclusive: an error occurred before the promise could be checked.\nRuntimeError: no platform answers"
+    ]
 
 
 def test_a_run_that_never_began_is_reported_also_when_nobody_said_why(tmp_path: Path) -> None:
@@ -372,7 +374,7 @@ def test_a_run_that_never_began_is_reported_also_when_nobody_said_why(tmp_path: 
     assert run.results["The run as a whole"]["statusDetails"]["message"].startswith("The run ended before its first")
 
 
-def test_a_green_run_that_cannot_end_is_not_green_in_the_report(tmp_path: Path) -> None:
+def test_an_error_at_the_end_of_a_passing_run_is_reported(tmp_path: Path) -> None:
     run = behave(tmp_path, "--name", "Looks alike", "--tags", "@JS-501", kind="after_all")
     assert run.code == 1
     assert [name for name, result in run.results.items() if result["status"] == "broken"] == ["The run as a whole"]

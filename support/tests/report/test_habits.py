@@ -78,7 +78,7 @@ stage = product
 
 
 @pytest.mark.process
-def test_settings_at_home_decide_nothing_here(tmp_path: Path) -> None:
+def test_behave_settings_in_the_home_folder_are_ignored(tmp_path: Path) -> None:
     (tmp_path / ".behaverc").write_text(AT_HOME)
     names = [line.split(" =")[0] for line in AT_HOME.splitlines()[1:]]
     program = "import sys; from behave.configuration import Configuration as C; told = C([]); "
@@ -111,7 +111,7 @@ def test_settings_at_home_do_not_change_what_a_selection_means(tmp_path: Path) -
 def test_behave_runs_in_a_subfolder_of_the_checkout() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "--no-skipped", "--tags", "@JS-101"]
     ended = forked.run(command, cwd=project_dir() / "features")
-    assert (ended.returncode, "All sentences exist." in ended.stdout) == (ExitCode.OK, True), ended.stderr
+    assert (ended.returncode, "All steps are defined." in ended.stdout) == (ExitCode.OK, True), ended.stderr
 
 
 def test_a_copied_checkout_does_not_test_with_the_code_of_the_first(tmp_path: Path) -> None:
@@ -143,7 +143,7 @@ def fails(context, what):
 
 
 @pytest.mark.process
-def test_any_character_may_stand_anywhere(tmp_path: Path) -> None:
+def test_any_character_is_allowed_anywhere(tmp_path: Path) -> None:
     written = STRANGE.replace("\0", "").replace("\ud83d", "").replace("\u2028", "")  # what a file can hold in a line
     text = f"""Feature: {written}
   @allure.issue:https://example.org/7?a=b&c

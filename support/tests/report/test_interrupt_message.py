@@ -5,5 +5,8 @@ from __future__ import annotations
 from holdfast.report import outcome
 
 
-def test_who_stops_a_run_is_not_told_of_an_interrupt() -> None:
-    assert outcome.message_of(KeyboardInterrupt("SIGTERM")) == "Not judged: the run was stopped before this was known."
+def test_an_interrupt_is_reported_as_a_stopped_run() -> None:
+    assert (
+        outcome.message_of(KeyboardInterrupt("SIGTERM"))
+        == "Inconclusive: the run was stopped before this check had finished."
+    )

@@ -38,7 +38,7 @@ def test_one_caveat_has_the_records_and_the_unknown_writes_of_all_attempts(resul
 
 
 @pytest.mark.parametrize("plain_behave", [True, False])
-def test_behave_prints_them_unless_holdfast_test_will(results, plain_behave):
+def test_behave_prints_leftover_data_unless_holdfast_test_will(results, plain_behave):
     if not plain_behave:
         unfinished_mark(results.parent).touch()
     console = io.StringIO()

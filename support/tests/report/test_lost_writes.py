@@ -1,4 +1,4 @@
-"""Console, results and summary agree on each way's figure, also when a later step finds lost writes."""
+"""Console, results and summary agree on each endpoint's downtime, even if a later step finds lost writes."""
 
 from pathlib import Path
 
@@ -21,30 +21,30 @@ ROOT = Path(__file__).parents[3]
 def ran(tmp_path_factory):
     folder = tmp_path_factory.mktemp("run")
     made = behave(Path(__file__).with_name("lost_writes"), folder, PLAIN, "features", PYTHONPATH=str(ROOT))
-    made.by_name = {one["name"]: one for one in made.results}
+    made.by_name = {result["name"]: result for result in made.results}
     made.summary_md = summary(read_run(folder / "results", RunVerdict([])))
     return made
 
 
-def test_a_green_scenario_shows_each_way_and_its_streak(ran):
+def test_a_passing_scenario_shows_each_endpoint_and_its_success_streak(ran):
     streak = "the last 870 requests succeeded in a row, over 87 s"
-    assert labelled(OUTAGE, f"sales: away for 2.85 to 3.15 s, promised 30 s; {streak}") in ran.text
-    assert labelled(OUTAGE, "by proxy: away for 0.85 to 1.15 s, promised 30 s") in ran.text
+    assert labelled(OUTAGE, f"sales: down for 2.85 to 3.15 s, promised 30 s; {streak}") in ran.text
+    assert labelled(OUTAGE, "by proxy: down for 0.85 to 1.15 s, promised 30 s") in ran.text
     assert "| the database crashes: by proxy | 0.85 to 1.15 s | 30 s |" in ran.summary_md
 
 
 def test_promises_that_were_kept_by_lost_writes_are_broken(ran):
     _, _, outage, rate, _ = ran.by_name["Lost after a kept promise"]["steps"]
     assert (outage["status"], rate["status"]) == ("failed", "failed")
-    assert "sales: away for 39.85 to 40.15 s, promised 30 s" in outage["statusDetails"]["message"]
+    assert "sales: down for 39.85 to 40.15 s, promised 30 s" in outage["statusDetails"]["message"]
     assert "370 x confirmed, and then lost" in rate["statusDetails"]["message"]
-    assert "What customers got" in [one["name"] for one in outage["attachments"]]
+    assert "What customers got" in [attachment["name"] for attachment in outage["attachments"]]
     assert "39.85 to 40.15 s, promised 30 s; counting 370 confirmed and then lost" in ran.text
 
 
-def test_a_red_first_line_gets_the_figure_of_the_table(ran):
+def test_the_headline_of_a_failure_gets_the_corrected_downtime(ran):
     message = ran.by_name["Lost after a broken promise"]["statusDetails"]["message"]
-    assert message.startswith("Not served again in time: sales: away for 39.85 to 40.15 s")
+    assert message.startswith("Not served again in time: sales: down for 39.85 to 40.15 s")
     assert "34.85" not in message + ran.summary_md
 
 

@@ -1,4 +1,4 @@
-"""Exit code, summary, JUnit and chat say the same of a run, and users' words stay words in all of them."""
+"""Exit code, summary, JUnit and chat agree about a run, and all of them escape user-supplied text."""
 
 from __future__ import annotations
 
@@ -99,18 +99,18 @@ def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  #
     ],
     ids=["green", "red unseen", "unknown", "a worker died", "stopped", "no promise", "refused by behave"],
 )
-def test_all_are_green_or_none_is(test: Test, code: int, told: object, ends_with: int) -> None:
+def test_all_outputs_agree_on_whether_the_run_passed(test: Test, code: int, told: object, ends_with: int) -> None:
     ended = test(code, told)
     assert ended.code == ends_with
     green = ["Every check is green" in ended.summary, "Every check is green" in ended.chat[0], not ended.red_in_junit]
     assert green == [ends_with == 0] * 3
 
 
-def test_what_was_said_of_leftover_data_at_the_beginning_is_not_said_again(test: Test, monkeypatch, capfd) -> None:
+def test_the_notice_about_leftover_data_is_not_repeated(test: Test, monkeypatch, capfd) -> None:
     monkeypatch.setattr(run, "read_caveats", lambda _: ["Keys are left.", "Doubles were not seen."])
     test(0, result("passed"), meanwhile=lambda: write_environment(folders.results_dir(), {LEFT: "Keys are left."}))
-    assert [line for line in "".join(capfd.readouterr()).splitlines() if "Mind:" in line] == [
-        "Mind: Doubles were not seen."
+    assert [line for line in "".join(capfd.readouterr()).splitlines() if "Note:" in line] == [
+        "Note: Doubles were not seen."
     ]
 
 
@@ -141,9 +141,7 @@ def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch:
     assert told.endswith("There is no report. Node is missing. Get it.")
 
 
-def test_the_chat_hears_once_that_faults_begin_while_the_run_goes_on(
-    test: Test, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(lifecycle, "open_fault_session", MagicMock())
     cluster, profile = MagicMock(context="staging"), MagicMock()
     profile.cluster.namespace = "shop"
@@ -172,7 +170,7 @@ def test_the_chat_gets_its_own_markup() -> None:
     ]
 
 
-def test_a_message_stays_short_however_much_is_red() -> None:
+def test_a_message_stays_short_with_many_failures() -> None:
     told = messages.outcome(verdict(*(replace(LOST, message=f"{n} {'x' * 100_000}") for n in range(50))), [])
     assert len(told) < 12_000
     assert told.endswith("The report has 40 more.")
@@ -181,7 +179,7 @@ def test_a_message_stays_short_however_much_is_red() -> None:
 @pytest.mark.parametrize(
     "sign", ["<!channel>", "<b>", "@here", "@octocat", "#12", "[click](x)", "![i](x)", "**x**", "_x_", "~x~", "`x`"]
 )
-def test_names_and_messages_format_nothing_and_call_nobody(sign: str) -> None:
+def test_names_and_messages_cause_no_formatting_or_mentions(sign: str) -> None:
     red = result_with(Explanation(f"a {sign} b", causes=[f"c {sign}"]), subject=f"one {sign}")
     judged, failures = verdict(KEPT, red), [Failure(f"d {sign}", red, WAITED)]
     for told in (

@@ -146,7 +146,7 @@ def test_redacting_twice_changes_nothing(redactor: Redactor) -> None:
     assert redactor.redact(once) == once
 
 
-def test_values_keep_their_neighbours(redactor: Redactor) -> None:
+def test_text_around_a_secret_is_preserved(redactor: Redactor) -> None:
     assert redactor.redact("?token=abc&page=2") == f"?token={MASK}&page=2"
     assert redactor.redact('{"password": "x", "user": "shop"}') == f'{{"password": "{MASK}", "user": "shop"}}'
     assert redactor.redact("<td>password=x</td><td>12 s</td>") == f"<td>password={MASK}</td><td>12 s</td>"
@@ -237,7 +237,7 @@ def test_a_rule_finds_all_that_its_pattern_finds_anywhere(text: str) -> None:
         assert rule.apply(text, redaction._lowered(text)) == rule.pattern.sub(rule.replacement, text)
 
 
-def test_no_character_hides_a_beginning() -> None:
+def test_no_unicode_character_defeats_the_prefix_search() -> None:
     everything = "".join(map(chr, range(sys.maxunicode + 1)))
     lowered = redaction._lowered(everything)
     assert len(lowered) == len(everything)

@@ -39,7 +39,7 @@ def page_file(run: Run) -> Path:
     results = run.folder / "results"
     report.write_environment(results, {"Kubernetes": "v1.36.0", "limits: scale": 1.0, "database": f"password={SECRET}"})
     history, known = run.folder / "history.jsonl", promises()
-    verdict = judge({one.id: one.system for one in known.values()}, {"JS-505": 2}, read_results(results))
+    verdict = judge({promise.id: promise.system for promise in known.values()}, {"JS-505": 2}, read_results(results))
     first = first_page.render(read_run(results, verdict), None, read_answers(results), read_use(run.folder))
     return report.build(
         results, run.folder / "index.html", run_name="holdfast: mixture", history=history, first_page=first
@@ -91,7 +91,7 @@ def test_main_page_and_scenario_pages_in_a_browser(page_file: Path, run: Run) ->
     assert asked == [], "the report needs no network"
 
 
-def test_the_first_page_tells_the_owner_and_leads_to_the_scenarios(page_file: Path) -> None:
+def test_the_first_page_shows_the_verdict_and_links_to_the_scenarios(page_file: Path) -> None:
     with new_page() as page:
         page.open(page_file)
         text = page.text()
@@ -160,7 +160,7 @@ def test_earlier_runs_show_as_history_and_rendering_twice_is_no_second_run(page_
 
 
 @pytest.mark.servers
-def test_the_renderer_that_waits_is_used_and_one_that_has_died_is_replaced(
+def test_a_preloaded_renderer_is_used_and_a_dead_one_is_replaced(
     run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(report, "_IDLE_RENDERERS", {})
@@ -186,10 +186,10 @@ def test_a_renderer_ends_by_itself_when_its_run_is_gone() -> None:
 
 
 @pytest.mark.servers
-def test_a_renderer_that_cannot_be_loaded_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_renderer_that_cannot_be_loaded_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(report, "install", lambda: tmp_path)
     (tmp_path / "x-result.json").write_text("{}")
-    with pytest.raises(Refusal, match=r"The report failed: .*@allurereport/core") as refused:
+    with pytest.raises(Refusal, match=r"Rendering the report failed: .*@allurereport/core") as refused:
         report.build(tmp_path, tmp_path / "index.html", run_name="nothing")
     assert refused.value.exit_code == ExitCode.BUILD_FAILED
 
@@ -243,7 +243,7 @@ def test_results_go_where_the_run_says(monkeypatch: pytest.MonkeyPatch, tmp_path
     assert made.name.endswith("Z-abc")
 
 
-def test_no_results_are_refused(tmp_path: Path) -> None:
+def test_an_empty_results_folder_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(Refusal) as refused:
         report.build(tmp_path, tmp_path / "index.html", run_name="nothing")
     assert refused.value.exit_code == ExitCode.NOTHING_RUN
@@ -291,7 +291,7 @@ def test_a_page_that_would_still_call_another_host_is_refused(page: str) -> None
         report.without_tracker(page)
 
 
-def test_links_for_readers_are_no_calls() -> None:
+def test_hyperlinks_do_not_count_as_external_requests() -> None:
     page = '<a href="https://example.org">more</a>'
     assert report.without_tracker(page) == page
 

@@ -17,7 +17,7 @@ from holdfast.verdicts.restore import Bounds
 RESULT = Result("The drill", "failed", ["PG-116"], history="a")
 
 
-def test_both_figures_are_told_everywhere() -> None:
+def test_restore_time_and_data_loss_appear_in_every_output() -> None:
     time = RestoreFigure.of("time", Bounds(6, 7), 600, "kept")
     loss = RestoreFigure.of("loss", Bounds(1000), 900, "broken")
     drill = Check(RESULT, restores=[time, loss])

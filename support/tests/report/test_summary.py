@@ -1,4 +1,4 @@
-"""Whoever wants to know a result learns it without opening the report."""
+"""The Markdown summary and the chat notification of a run."""
 
 from __future__ import annotations
 
@@ -77,14 +77,16 @@ def chat() -> Iterator[str]:
         server.shutdown()
 
 
-def test_a_chat_is_told_and_no_message_has_its_address(chat: str) -> None:
+def test_the_webhook_is_called_and_no_error_reveals_its_url(chat: str) -> None:
     assert post("All is well.", f"{chat}/open") == ""
-    assert post("All is well.", f"{chat}/closed") == "it answered with 403"
+    assert post("All is well.", f"{chat}/closed") == "the webhook returned HTTP 403"
     assert Chat.told == ["All is well."] * 2
     assert post("All is well.", "http://127.0.0.1:1/secret") == "ConnectError"
 
 
-def test_a_run_that_cannot_begin_is_told_of_too(chat: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_chat_is_notified_of_a_run_that_cannot_start(
+    chat: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     def refuse(_: object) -> None:
         raise Refusal("No cluster answers.", "Start one.", ExitCode.NO_PLATFORM)
 
@@ -96,8 +98,8 @@ def test_a_run_that_cannot_begin_is_told_of_too(chat: str, monkeypatch: pytest.M
     assert "<h1>No promise was checked</h1><p>The tests could not begin" in (tmp_path / "latest/index.html").read_text()
 
 
-def test_an_address_that_is_none_is_refused_without_showing_it(capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_invalid_webhook_url_is_rejected_without_showing_it(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit):
         cli.main(["test", "--notify", "chat.example.org/secret"])
-    assert "a web address begins with https://" in (told := capsys.readouterr().err)
+    assert "the URL must start with https://" in (told := capsys.readouterr().err)
     assert "secret" not in told

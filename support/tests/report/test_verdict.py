@@ -58,7 +58,7 @@ def test_the_state_of_a_promise(statuses: list[str], written: int, state: str) -
         (["skipped", "skipped"], "1 of 1 check is green; 1 promise is kept, 1 was skipped"),
         (["skipped"], "1 of 1 check is green; 1 promise is kept, 1 was skipped"),
         (["passed", "skipped"], "1 promise is kept, 1 is kept in part"),
-        (["broken"], "1 of 2 checks are green; 1 promise is kept, 1 could not be judged"),
+        (["broken"], "1 of 2 checks are green; 1 promise is kept, 1 is inconclusive"),
         (["failed", "passed"], "2 of 3 checks are green; 1 promise is kept, 1 is broken"),
     ],
 )
@@ -76,7 +76,7 @@ def test_a_subject_without_a_check_is_not_called_green() -> None:
     assert verdict(result("skipped", "JS-1")).lines() == ["no check was run; 1 promise was skipped, 1 was not run"]
 
 
-def test_green_needs_a_check_and_nothing_broken_or_unknown() -> None:
+def test_a_run_passes_only_with_a_check_and_nothing_broken_or_inconclusive() -> None:
     assert verdict(result("passed", "JS-1")).green
     assert not verdict().green
     assert verdict().complaint == "no promise was checked"
@@ -88,7 +88,7 @@ def test_green_needs_a_check_and_nothing_broken_or_unknown() -> None:
         assert "Why." in red.complaint
 
 
-def test_trouble_around_the_scenarios_is_not_green_either() -> None:
+def test_an_error_outside_the_scenarios_fails_the_run() -> None:
     found = verdict(result("passed", "JS-1"), result("broken", message="The run was stopped."))
     assert not found.green
     assert "The run was stopped." in found.complaint
@@ -109,7 +109,7 @@ def test_a_promise_is_kept_when_it_is_kept_for_every_subject() -> None:
     assert found.complaint == "PG-1 for users broken: Why."
 
 
-def test_a_folder_that_is_not_delivered_does_not_count() -> None:
+def test_a_system_that_is_not_deployed_does_not_count() -> None:
     absent = Result("x", "skipped", ["JS-1"], "not delivered", folder="shop")
     found = judge({"PG-1": "postgres", "JS-1": "shop"}, {"PG-1": 1}, [absent, about("orders", "passed", "PG-1")])
     assert found.lines() == ["1 of 1 check is green; 1 promise is kept"]
@@ -126,7 +126,7 @@ def test_results_are_read_from_a_folder(tmp_path: Path) -> None:
 def test_a_result_with_an_empty_label_is_read(tmp_path: Path) -> None:
     labels = [{"name": "settings"}, {"name": "requirement", "value": "PG-115"}]
     (tmp_path / "a-result.json").write_text(json.dumps({"name": "a", "status": "failed", "labels": labels}))
-    assert [(one.status, one.promises) for one in read_results(tmp_path)] == [("failed", ["PG-115"])]
+    assert [(parsed.status, parsed.promises) for parsed in read_results(tmp_path)] == [("failed", ["PG-115"])]
 
 
 def test_of_a_scenario_that_was_run_again_the_last_result_counts(tmp_path: Path) -> None:
@@ -141,7 +141,11 @@ def test_of_a_scenario_that_was_run_again_the_last_result_counts(tmp_path: Path)
 
 def test_every_part_of_the_owners_documents_has_a_promise_that_is_checked_or_is_known_to_have_none() -> None:
     names = conclusion.scenarios_by_promise()
-    idle = [part for part in document() if not any(names.get(one) or promises()[one].tests for one in part.promises)]
+    idle = [
+        part
+        for part in document()
+        if not any(names.get(promise_id) or promises()[promise_id].tests for promise_id in part.promises)
+    ]
     assert not [(part.name, part.promises) for part in idle]
     assert Counter(part.group for part in document() if part.system == "jewelry-shop") == {
         "scripts": 2,
@@ -152,8 +156,10 @@ def test_every_part_of_the_owners_documents_has_a_promise_that_is_checked_or_is_
 
 def test_what_the_report_says_of_the_document() -> None:
     told = [Result("x", "passed", ["JS-101", "JS-201"], folder="jewelry-shop", subject="jewelry-shop")]
-    found = judge({one.id: one.system for one in promises().values()}, {}, told)
-    assert conclusion.coverage_lines(found)[1].startswith("E2E groups with a checked promise: 3 of 18; not 3. Service")
+    found = judge({promise.id: promise.system for promise in promises().values()}, {}, told)
+    assert conclusion.coverage_lines(found)[1].startswith(
+        "E2E groups with a checked promise: 3 of 18; not checked: 3. Service"
+    )
 
 
 def test_the_tests_that_prove_promises_of_the_suite_exist() -> None:
@@ -205,7 +211,7 @@ def test_the_page_of_this_catalogue_names_every_promise() -> None:
 @pytest.mark.parametrize(
     ("needs", "state"), [("no_leader", "kept"), ("leader", "kept in part"), ("pods", "kept in part")]
 )
-def test_a_scenario_for_another_shape_of_store_is_no_part_of_the_promise(needs: str, state: str) -> None:
+def test_a_scenario_for_another_store_topology_does_not_count(needs: str, state: str) -> None:
     def ended(status: str, need: str) -> Result:
         return Result(
             "a", status, ["DB-1"], folder="database", subject="db", shapes=shapes_in([f"needs.database.{need}"])

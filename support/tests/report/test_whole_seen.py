@@ -1,4 +1,4 @@
-"""A broken promise is told without holdfast's stack trace, and what was cut from it is attached."""
+"""A broken promise is reported without holdfast's stack trace, and its full message is attached."""
 
 import json
 from pathlib import Path
@@ -25,7 +25,7 @@ def much(context):
 """
 
 
-def test_the_message_is_short_and_the_step_has_the_whole(tmp_path: Path) -> None:
+def test_the_message_is_short_and_the_full_text_is_attached_to_the_step(tmp_path: Path) -> None:
     steps = tmp_path / "project" / "features" / "steps"
     steps.mkdir(parents=True)
     (steps / "much_steps.py").write_text(STEPS)
@@ -35,6 +35,6 @@ def test_the_message_is_short_and_the_step_has_the_whole(tmp_path: Path) -> None
     assert "trace" not in result["statusDetails"]
     assert "thing 0 is wrong" in result["statusDetails"]["message"]
     assert "thing 89" not in json.dumps(result)
-    assert [one["name"] for one in result["steps"][0]["attachments"]] == ["Everything that was seen"]
+    assert [attachment["name"] for attachment in result["steps"][0]["attachments"]] == ["Everything that was seen"]
     (whole,) = outcomes(tmp_path / "results")["WB-101"].cut
     assert "thing 89 is wrong" in whole
