@@ -29,7 +29,7 @@ export default {
   categories: {
     rules: [
       { name: "Product: a promise is broken", matchers: { labels: { concerns: "product" } }, groupByMessage: true },
-      { name: "Not known: too little was seen to judge", matchers: { labels: { concerns: "verdict" } }, groupByMessage: true },
+      { name: "Inconclusive: too little evidence", matchers: { labels: { concerns: "verdict" } }, groupByMessage: true },
       { name: "Platform: the cluster below failed", matchers: { labels: { concerns: "platform" } }, groupByMessage: true },
       { name: "Suite: a test or its clean-up failed", matchers: { statuses: ["broken"] }, groupByMessage: true },
     ],

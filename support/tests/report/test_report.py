@@ -145,7 +145,11 @@ def test_categories_tell_product_suite_and_platform_apart(page_file: Path) -> No
         page.click("Categories")
         page.wait_for("document.body.innerText.includes('Platform: the cluster below failed')")
         text = page.text()
-    for category in ("Product: a promise is broken", "Suite: a test or its clean-up failed", "Not known: too little"):
+    for category in (
+        "Product: a promise is broken",
+        "Suite: a test or its clean-up failed",
+        "Inconclusive: too little",
+    ):
         assert category in text
 
 
