@@ -34,3 +34,7 @@ def nothing_is_thrown_away(context: BehaveContext) -> None:
 def data_is_replicated_or_persisted(context: BehaveContext) -> None:
     """A cache outside the cluster has a replica that is in sync, or an append-only file."""
     health_checks.demand_safe_settings(context.world, context.world.things.get(health_checks.Leader).store)
+
+
+# Former names, which a team's own steps may import.
+data_has_a_second_place = data_is_replicated_or_persisted
