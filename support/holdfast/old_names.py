@@ -180,6 +180,8 @@ class _AddingLoader:
             class_name, _, member = old.partition(".")
             if member:
                 members_by_class.setdefault(class_name, {})[member] = new.rpartition(".")[2]
+            elif new.partition(":")[2] in vars(module).get("__all__", ()):
+                module.__all__.append(old)  # for `import *`
         for class_name, new_names in members_by_class.items():
             add_old_members(getattr(module, class_name), new_names)
 

@@ -63,13 +63,14 @@ def _has_moved(dotted: str, file: Path) -> bool:
 def _updated_import(old: str, local: str, attributes: Collection[str]) -> str:
     """Return an import statement that binds `local` to the object that used to have the dotted name `old`.
 
-    Return "" if that object is gone, or if one of the `attributes` that the file reads from it was renamed.
+    Return "" if that object is gone, or if one of the `attributes` that the file reads from it would stop working.
     """
     module, _, name = old.rpartition(".")
     if _is_holdfast_module(current := module_today(old)):
         parent, _, name = current.rpartition(".")
         fits = all(
-            name_today(old, key) == (current, key) and hasattr(import_module(current), key) for key in attributes
+            name_today(old, key) == name_today(current, key) and hasattr(import_module(current), key)
+            for key in attributes
         )
     elif fits := _is_holdfast_module(parent := module_today(module)):
         parent, name = name_today(module, name)
