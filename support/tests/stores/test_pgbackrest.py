@@ -117,7 +117,7 @@ def _restore(live: Live, held: Held, monkeypatch: pytest.MonkeyPatch) -> tuple[l
     shutil.chown(folder, USER or os.getuid())
     monkeypatch.setattr(objects, "COPY", str(folder))
     monkeypatch.setattr(objects, "FILES", str(folder))
-    monkeypatch.setitem(objects._FORCED, "port", port)
+    monkeypatch.setitem(objects._FORCED_SETTINGS, "port", port)
     settings = {"listen_addresses": OWN, "fsync": "off", "archive_mode": "on"}
     options = {"repo1-path": f"{live.folder}/repo"}
     section = PgBackRestSection.model_construct(stanza="shop", options=options, settings=settings)
@@ -171,7 +171,7 @@ def test_without_the_wal_of_its_backup_a_copy_ends(past: Past, monkeypatch: pyte
     held = replace(past.first, segments=past.first.segments[1:])
     monkeypatch.setattr(wal, "segment_size", lambda _: MIB)
     way = _way()
-    way._pin_of(held, [])
+    way._to_pin(held, [])
     rows, log = _restore(past.live, held, monkeypatch)
     assert rows == []
     assert f"lacks the WAL segment {held.start}, which the backup {held.backup} needs" in str(way.why(log)[0])
@@ -240,12 +240,12 @@ def test_the_copy_may_reach_only_the_pods_and_port_of_the_repository() -> None:
     store = {"repo1-type": "s3", "repo1-s3-endpoint": "https://store:9000"}
     way = _way(database, options=store)
     assert way._section.options_from_outside("shop")["repo1-s3-endpoint"] == "https://store.shop.svc:9000"
-    assert way._egress()["ports"] == [{"port": 9443}]
-    assert way._egress()["to"][0]["podSelector"] == {"matchLabels": {"app": "store"}}
+    assert way._egress_rule()["ports"] == [{"port": 9443}]
+    assert way._egress_rule()["to"][0]["podSelector"] == {"matchLabels": {"app": "store"}}
     with raises_explained(Unknown, headline="no Service backup.*shop.*8433"):
-        _way(database)._egress()
+        _way(database)._egress_rule()
     far = _way(options={"repo1-type": "s3", "repo1-s3-endpoint": "s3.example.test"}, networks=["192.0.2.0/24"])
-    assert far._egress() == {"ports": [{"port": 443}], "to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}
+    assert far._egress_rule() == {"ports": [{"port": 443}], "to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}
 
 
 def test_a_damaged_backup_is_a_finding_and_a_wrong_option_is_not() -> None:

@@ -30,7 +30,7 @@ def test_a_blocked_job_is_told_from_a_bad_backup(
     monkeypatch.setattr(pods, "logs_of", lambda *_: log)
     unused = MagicMock()
     arrival = Arrival(unused, unused, unused, MagicMock(place="copies"), unused, unused, into_table=False)
-    arrival._last = pods.Progress(failed="the Job load has failed")
+    arrival._progress = pods.Progress(failed="the Job load has failed")
     with pytest.raises(outcome, match=message) as raised:
         arrival.wait(60)
     assert "secret-host" not in str(raised.value)

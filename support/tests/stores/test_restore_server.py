@@ -178,4 +178,4 @@ def test_every_s_is_no_proof_of_a_copy_s_age(replayed_s: int | None, reach: Boun
     pin = Pin("", taken=now - timedelta(days=1), exact=False, claimed=True)
     drill = MagicMock(samples=[writing.Sample(0, 0, now - timedelta(seconds=5))])
     copy = MagicMock(**{"replayed.return_value": replayed_s and now - timedelta(seconds=replayed_s)})
-    assert Pinned(drill, pin, Archived(), (0, 0), now, MagicMock())._reach(copy) == reach
+    assert Pinned(drill, pin, Archived(), (0, 0), now, MagicMock())._estimate_backup_age(copy) == reach

@@ -228,7 +228,7 @@ def test_the_lag_of_the_archive_counts_beside_its_cycle(absent_s: int, worst: in
     samples = [writing.Sample(seq, 100 * (seq // 30), start + timedelta(seconds=seq)) for seq in range(80)]
     cycle = Cycle(60, rules.RARE_WAL.found("archive_timeout is 60 s", rules.PROMISE))
     drill = Drill(MagicMock(), MagicMock(), MagicMock(rpo_s=90), MagicMock(), cycle, 50)
-    drill._add(writing.lag(samples, 50, start + timedelta(seconds=absent_s)))
+    drill._add_archive_lag(writing.lag(samples, 50, start + timedelta(seconds=absent_s)))
     assert drill.cycle.seconds == worst
     assert ("to reach the archive" in drill.cycle.setting) is (worst > 60)
 

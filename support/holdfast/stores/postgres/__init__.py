@@ -1,1 +1,1 @@
-"""PostgreSQL, alone or under a failover manager."""
+"""Support for PostgreSQL, standalone or with a failover manager: discovery, health checks, failovers and restores."""

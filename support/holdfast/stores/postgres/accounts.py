@@ -1,4 +1,4 @@
-"""How holdfast signs in to a PostgreSQL, whether that has pods or only an address."""
+"""Credentials and SQL clients for a PostgreSQL database, inside or outside the cluster."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ SLOW_RATE = 2.0  # writes a second
 
 
 class AnyPostgres(BaseStore, ReportsConnectionLimits):
-    """Its accounts, and the suite's own table."""
+    """The base class of in-cluster and external PostgreSQL stores: accounts, SQL clients and holdfast's test table."""
 
     entry: PostgresSection
     slowly_for = 0.0  # seconds; see `write_slowly`
 
     def write_slowly(self, seconds: float) -> Traffic:
-        """As `begin_writing`, with one writer at SLOW_RATE, which may go on for so long."""
+        """Start a single writer at `SLOW_RATE`, which may run for up to `seconds`."""
         self.slowly_for = seconds
         try:
             return begin_writing(self)
@@ -36,11 +36,11 @@ class AnyPostgres(BaseStore, ReportsConnectionLimits):
     @property
     @abstractmethod
     def leader_address(self) -> str:
-        """The name under which clients reach the primary, with its port where that is another one than `port`."""
+        """The host name at which clients reach the primary, followed by `:<port>` if that differs from `port`."""
 
     @abstractmethod
     def demand_access(self) -> None:
-        """Raises AccessDenied if it keeps the suite out."""
+        """Raise AccessDenied if holdfast cannot connect or log in to the database."""
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the limits of the primary, and of the writers' role and database."""
@@ -52,41 +52,45 @@ class AnyPostgres(BaseStore, ReportsConnectionLimits):
 
     @cached_property
     def account(self) -> model.Account:
-        """The suite's own, with the names that a Secret has."""
-        kept = self.entry.account
-        places = {"user": kept.user_from, "database": kept.database_from}
-        return kept.model_copy(update={key: name_at(self, place) for key, place in places.items() if place})
+        """holdfast's account, with the user and database names read from Secrets where the profile asks for that."""
+        configured = self.entry.account
+        secret_refs = {"user": configured.user_from, "database": configured.database_from}
+        return configured.model_copy(update={key: name_at(self, ref) for key, ref in secret_refs.items() if ref})
 
     @property
     def _reader(self) -> model.Account:
+        """The account for read queries: the installation's read-only account, or else holdfast's."""
         return self.system.reader or self.account
 
     @cached_property
     def sql(self) -> SqlClient:
-        """Reads any member."""
+        """The SQL client for read queries on any member."""
         return self._sql_as(self._reader)
 
     @cached_property
     def own_sql(self) -> SqlClient:
-        """Writes to the suite's own table, and to nothing else."""
+        """The SQL client with holdfast's account, which writes only to the test table."""
         return self._sql_as(self.account)
 
     @property
     def own_table(self) -> OwnTable:
-        """The suite's own table, at the primary."""
+        """holdfast's test table on the primary."""
         return OwnTable(self.own_sql, self.leader_address, self.entry.account.table_schema)
 
     @property
     def table(self) -> str:
+        """The schema-qualified name of holdfast's test table."""
         return table_in(self.entry.account.table_schema)
 
-    def login(self, kept: model.Account, database: str = "") -> Account:
-        """An account with its password and its certificate."""
-        return Account(kept.user, password_of(self, kept.secret), database or kept.database, self._tls)
+    def login(self, account: model.Account, database: str = "") -> Account:
+        """Return the credentials for an account of the profile, including its password and TLS certificates."""
+        return Account(account.user, password_of(self, account.secret), database or account.database, self._tls)
 
     @cached_property
     def _tls(self) -> Mapping[str, str] | None:
+        """The TLS settings and certificates for connections, or None if the profile has none."""
         return tls_of(self, self.entry.tls)
 
-    def _sql_as(self, kept: model.Account, port: int = 0, database: str = "") -> SqlClient:
-        return SqlClient(self.system.observer, self.login(kept, database), port or self.port)
+    def _sql_as(self, account: model.Account, port: int = 0, database: str = "") -> SqlClient:
+        """Return a SQL client that logs in with the account, optionally on another port or to another database."""
+        return SqlClient(self.system.observer, self.login(account, database), port or self.port)

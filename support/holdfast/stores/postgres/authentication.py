@@ -11,14 +11,14 @@ from holdfast.profiles import model
 
 FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
 MONITOR = "GRANT pg_monitor TO {user};"
-# libpq gives no SQLSTATE for a connection that fails. The first that fits counts.
+# libpq gives no SQLSTATE for a failed connection, so these patterns match its message. The first match wins.
 _REMEDIES = {
-    # First, since libpq then tries without TLS, and tells that refusal, too.
+    # This comes first because libpq then retries without TLS, and reports that error as well.
     r"requires a valid client certificate|alert (unknown ca|decrypt error|(bad |unsupported )?certificate)": (
-        "Name a client certificate that it trusts: `tls: {{certificate: <secret>/<key>, key: <secret>/<key>}}`."
+        "Set a client certificate that the server trusts: `tls: {{certificate: <secret>/<key>, key: <secret>/<key>}}`."
     ),
     r"certificate verify failed|does not match host name|root certificate file": (
-        "Name the CA of its certificate (`tls.authority`), and a host that the certificate has (`external.host`)."
+        "Set `tls.authority` to the CA of the server's certificate, and `external.host` to a name in that certificate."
     ),
     r"password authentication failed|no password supplied|SASL authentication failed": (
         "Put the password of {user} into the Secret {secret}, or correct `account.secret` and `account.user`."
@@ -37,27 +37,32 @@ _REMEDIES = {
 }
 
 
-def turned_away(name: str, who: str, account: model.Account, error: SqlError) -> AccessDenied | None:
-    """The error to raise if a server has refused the account; None if it has failed for another reason."""
-    fitting = (remedy for words, remedy in _REMEDIES.items() if re.search(words, error.error))
-    remedy = MONITOR if error.sqlstate == FORBIDDEN else next(fitting, "")
-    return access_denied(name, f"{who}: {error.error}", filled(remedy, account)) if remedy else None
+def turned_away(name: str, host: str, account: model.Account, error: SqlError) -> AccessDenied | None:
+    """Return an AccessDenied with a remedy if the database `name` rejected the account, or None for other errors."""
+    remedies = (remedy for pattern, remedy in _REMEDIES.items() if re.search(pattern, error.error))
+    remedy = MONITOR if error.sqlstate == FORBIDDEN else next(remedies, "")
+    return access_denied(name, f"{host}: {error.error}", filled(remedy, account)) if remedy else None
 
 
 def of_proxy(name: str, service: str, account: model.Account, error: SqlError) -> AccessDenied | None:
-    """The same for a pooler, which has its own list of users and databases."""
-    if not any(re.search(words, error.error) for words in (*_REMEDIES, "SSL required|md5 authentication")):
+    """Return an AccessDenied with a remedy if a connection pooler rejected the account, or None for other errors.
+
+    A pooler has its own lists of users and databases, so the remedy differs from that for a server.
+    """
+    if not any(re.search(pattern, error.error) for pattern in (*_REMEDIES, "SSL required|md5 authentication")):
         return None
-    remedy = "Let the pooler pass {user} to the database {database}: in its list of users and that of databases."
-    seen = f"the Service {service}: {error.error}"
-    return access_denied(name, seen, filled(remedy, account))
+    remedy = "Add the user {user} and the database {database} to the pooler's configuration."
+    observation = f"the Service {service}: {error.error}"
+    return access_denied(name, observation, filled(remedy, account))
 
 
 def filled(remedy: str, account: model.Account) -> str:
-    """A remedy with the names of an account, as SQL needs them."""
+    """Fill the account's user, database and Secret into a remedy template, quoting the names for SQL."""
     secret = account.secret or "<secret>/<key>"
-    return remedy.format(user=_name(account.user), database=_name(account.database), secret=secret)
+    return remedy.format(
+        user=_quote_identifier(account.user), database=_quote_identifier(account.database), secret=secret
+    )
 
 
-def _name(word: str) -> str:
-    return word if re.fullmatch(r"[a-z_][a-z0-9_]*", word) else '"' + word.replace('"', '""') + '"'
+def _quote_identifier(name: str) -> str:
+    return name if re.fullmatch(r"[a-z_][a-z0-9_]*", name) else '"' + name.replace('"', '""') + '"'

@@ -1,4 +1,4 @@
-"""What the manifests show of pg_auto_failover, whose monitor promotes a standby without moving a pod label."""
+"""Recognises pg_auto_failover in manifests. Its monitor promotes a standby without changing any pod label."""
 
 from __future__ import annotations
 

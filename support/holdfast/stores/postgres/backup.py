@@ -1,4 +1,4 @@
-"""The age of a database's latest backup, from its CronJob's status, against the profile."""
+"""Checks the age of a database's latest backup, according to its CronJob's status, against the profile's limit."""
 
 from __future__ import annotations
 
@@ -18,41 +18,42 @@ from holdfast.verdicts.restore import span
 
 @dataclass(frozen=True, slots=True)
 class LatestBackup(Inspection):
-    """When the last good backup was finished."""
+    """The age of the latest successful backup, and the maximum age that the profile allows."""
 
-    mismatch_headline: ClassVar[str] = "There is no backup as fresh as agreed"
+    mismatch_headline: ClassVar[str] = "There is no sufficiently recent backup"
     cronjob: str
     age: timedelta | None  # None: there has never been one
     agreed: timedelta
     missing: bool = False
 
     def differences(self) -> Sequence[str]:
+        """Return a message if the backup is missing or too old."""
         if self.missing:
             return [f"the CronJob {self.cronjob} is missing"]
         if self.age is None:
             return [f"{self.cronjob} has never succeeded"]
-        return [] if self.age <= self.agreed else [f"the latest backup is {_hours(self.age)} old: {self}"]
+        return [] if self.age <= self.agreed else [f"the latest backup is {_format_hours(self.age)} old: {self}"]
 
     def __str__(self) -> str:
-        last = "never" if self.age is None else f"{_hours(self.age)} ago"
-        return f"{self.cronjob} has succeeded {last}, agreed are {_hours(self.agreed)}"
+        last = "never" if self.age is None else f"{_format_hours(self.age)} ago"
+        return f"last success of {self.cronjob}: {last}; the limit is {_format_hours(self.agreed)}"
 
 
 def read_latest(system: Installation) -> LatestBackup:
-    """Raises Unknown when the profile names no backup CronJob."""
+    """Read the age of the latest backup from its CronJob. Raise Unknown if the profile names no CronJob."""
     backup = postgres_of(system).entry.backup
     if backup is None:
-        raise Unknown(f"the profile does not say who makes backups of the {postgres_of(system).name} (key `backup`)")
-    agreed = timedelta(hours=backup.at_most_hours)
+        raise Unknown(f"the profile names no backup CronJob for the {postgres_of(system).name}; set the key `backup`")
+    max_age = timedelta(hours=backup.at_most_hours)
     if not (cronjob := find(system.cluster, "cronjobs", backup.cronjob, system.namespace)):
-        return LatestBackup(backup.cronjob, None, agreed, missing=True)
-    last = cronjob.get("status", {}).get("lastSuccessfulTime")
-    age = system.cluster.now() - datetime.fromisoformat(last) if last else None
+        return LatestBackup(backup.cronjob, None, max_age, missing=True)
+    last_success = cronjob.get("status", {}).get("lastSuccessfulTime")
+    age = system.cluster.now() - datetime.fromisoformat(last_success) if last_success else None
     if age is not None:
         statement = f'The latest backup of "{postgres_of(system).name}" is {span(age.total_seconds())} old'
         attach_inference(statement, f"the status of the CronJob {backup.cronjob}")
-    return LatestBackup(backup.cronjob, age, agreed)
+    return LatestBackup(backup.cronjob, age, max_age)
 
 
-def _hours(span: timedelta) -> str:
-    return f"{span.total_seconds() / 3600:.0f} hours"  # seconds of an hour
+def _format_hours(duration: timedelta) -> str:
+    return f"{duration.total_seconds() / 3600:.0f} hours"

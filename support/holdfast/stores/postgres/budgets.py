@@ -1,25 +1,26 @@
-"""How long a PostgreSQL may take to recover, by its settings."""
+"""Recovery budgets: how long PostgreSQL is expected to take to recover, given its settings."""
 
 from __future__ import annotations
 
 from holdfast.verdicts.recovery_budget import RecoveryBudget, budget
 
-# Allowances in seconds that are no settings: measured, or fixed in the programs.
-_PROMOTION = 3.0  # of which 2 are spent waiting for the silent primary's answer
+# Fixed allowances in seconds. They are not settings: they were measured, or are hard-coded in the programs.
+_PROMOTION = 3.0  # 2 s of this are spent waiting for the unresponsive primary
 _RECONNECT = 2.0  # pause of the application's pool between two attempts
 _READINESS = 2.0  # one period of the application's readiness probe
-_SUPERVISOR_START = 3.0
-_POD_BACK = 5.0
+_MANAGER_START = 3.0
+_POD_RESTART = 5.0
 _CRASH_RECOVERY = 5.0
-_SILENT_ANSWERS = 4.0  # timeouts on members of the lost node, which do not refuse connections
-_LEADER_ADDRESS = 2.0  # until every node routes the Service to the new primary
+_LOST_MEMBER_TIMEOUTS = 4.0  # timeouts on members of the lost node, which do not refuse connections
+_SERVICE_UPDATE = 2.0  # until every node routes the Service to the new primary
 
 LOST_REPLICA = "lost replica"
-BY_LEASE = ("takeover", "restart in place", "frozen supervisor", "node of the leader lost")  # titles
+# The titles of the budgets that depend on the leader lease.
+BY_LEASE = ("takeover", "restart in place", "frozen failover manager", "loss of the primary's node")
 
 
 def takeover(ttl: float, loop_wait: float) -> RecoveryBudget:
-    """Another member is promoted after the primary has stopped answering."""
+    """Return the expected recovery time when the primary stops responding and a replica is promoted."""
     return budget(
         "takeover",
         ("ttl", ttl),
@@ -31,11 +32,11 @@ def takeover(ttl: float, loop_wait: float) -> RecoveryBudget:
 
 
 def restart_in_place(loop_wait: float) -> RecoveryBudget:
-    """The killed primary comes back before its lease has run out."""
+    """Return the expected recovery time when a killed primary restarts before its lease expires."""
     return budget(
         "restart in place",
-        ("pod back", _POD_BACK),
-        ("supervisor start", _SUPERVISOR_START),
+        ("pod restart", _POD_RESTART),
+        ("failover manager start", _MANAGER_START),
         ("crash recovery", _CRASH_RECOVERY),
         ("2 x loop_wait", 2 * loop_wait),
         ("reconnect", _RECONNECT),
@@ -44,15 +45,15 @@ def restart_in_place(loop_wait: float) -> RecoveryBudget:
 
 
 def planned_handover(retry: float = 0.0) -> RecoveryBudget:
-    """A switchover. `retry`: seconds until a synchronous replica reconnects."""
-    back = ("wal_retrieve_retry_interval", retry) if retry > _RECONNECT else ("reconnect", _RECONNECT)
-    return budget("planned handover", ("stop", 1), ("promotion", 1), ("loop", 1), back)
+    """Return the expected duration of a switchover. `retry` is the seconds until a synchronous replica reconnects."""
+    reconnect = ("wal_retrieve_retry_interval", retry) if retry > _RECONNECT else ("reconnect", _RECONNECT)
+    return budget("switchover", ("stop", 1), ("promotion", 1), ("loop", 1), reconnect)
 
 
 def frozen_supervisor(db_deadline: float, pool_wait: float) -> RecoveryBudget:
-    """The primary's supervisor stands still while its server runs on."""
+    """Return the expected recovery time when the primary's failover manager freezes while PostgreSQL keeps running."""
     return budget(
-        "frozen supervisor",
+        "frozen failover manager",
         ("promotion", _PROMOTION),
         ("deadline of a request", db_deadline),
         ("reconnect", _RECONNECT),
@@ -61,28 +62,31 @@ def frozen_supervisor(db_deadline: float, pool_wait: float) -> RecoveryBudget:
 
 
 def lost_follower(wal_sender_timeout: float, loop_wait: float) -> RecoveryBudget:
-    """Commits wait for a lost synchronous replica until another one is named."""
+    """Return how long commits are expected to wait for a lost synchronous replica until another is chosen."""
     return budget(LOST_REPLICA, ("wal_sender_timeout", wal_sender_timeout), ("loop_wait", loop_wait), ("decision", 1))
 
 
 def node_lost(ttl: float, loop_wait: float) -> RecoveryBudget:
-    """The primary's node is powered off or partitioned."""
+    """Return the expected recovery time when the primary's node is powered off or partitioned."""
     return budget(
-        "node of the leader lost",
+        "loss of the primary's node",
         ("ttl", ttl),
         ("loop_wait", loop_wait),
         ("promotion", _PROMOTION),
-        ("silent answers", _SILENT_ANSWERS),
+        ("timeouts on lost members", _LOST_MEMBER_TIMEOUTS),
         ("reconnect", _RECONNECT),
-        ("leader address", _LEADER_ADDRESS),
+        ("Service update", _SERVICE_UPDATE),
     )
 
 
 def operated_takeover(lease: float, retry: float, *waits: tuple[str, float]) -> RecoveryBudget:
-    """An operator makes another member the primary; `waits`: for what it waits before, and for how long."""
+    """Return the expected recovery time when an operator promotes a replica.
+
+    `waits` has the name and the seconds of each delay before the operator acts. Terms of 0 s are left out.
+    """
     return budget(
         "takeover by an operator",
-        *(one for one in (*waits, ("lease", lease), ("retry", retry)) if one[1]),
+        *((name, seconds) for name, seconds in (*waits, ("lease", lease), ("retry", retry)) if seconds),
         ("promotion", _PROMOTION),
-        ("leader address", _LEADER_ADDRESS),
+        ("Service update", _SERVICE_UPDATE),
     )

@@ -17,24 +17,28 @@ Changes = Mapping[Rule, Callable[[Finding], Sequence[Change]]]
 Setter = Callable[[Rule, str, Mapping[str, str]], Change]
 
 
-def data_of(one: DeclaredWorkload, server: Json) -> Data:
-    """While it sets up a new data directory, the usual image listens only on its socket."""
-    own = "" if "bitnami" in server.get("image", "") else one.settings(server).get("POSTGRES_USER")
-    user = shlex.quote(own or "postgres")
+def data_of(workload: DeclaredWorkload, server: Json) -> Data:
+    """Return the commands that dump and restore the server's data, and whether it is on a persistent volume."""
+    configured_user = "" if "bitnami" in server.get("image", "") else workload.settings(server).get("POSTGRES_USER")
+    user = shlex.quote(configured_user or "postgres")
     login = 'PGPASSWORD="${POSTGRES_POSTGRES_PASSWORD-$POSTGRES_PASSWORD}"'
     save = f"{login} pg_dumpall -w -U {user} --clean --if-exists"
+    # Wait for TCP: while the official image initialises a data directory, it listens only on its Unix socket.
     restore = f"until pg_isready -h 127.0.0.1; do sleep 1; done; {login} psql -q -w -U {user} -d postgres"
-    remark = "; two errors about its own role are harmless"
-    return Data(one.has_lasting_volume(server), server["name"], "sql", save, restore, remark)
+    remark = "; you can ignore two errors about the role that runs the restore"
+    return Data(workload.has_lasting_volume(server), server["name"], "sql", save, restore, remark)
 
 
 def alter_system(
     workload: DeclaredWorkload, server: Json, rule: Rule, text: str, parameters: Mapping[str, str]
 ) -> Change:
-    """Set parameters in every pod. They are kept in the data directory, and override every file but no argument."""
+    """Return a fix that sets server parameters with ALTER SYSTEM in every pod.
+
+    The values are stored in the data directory. They override configuration files, but not command-line arguments.
+    """
     arguments = workload.sources(server).command.replace("-", "_")
     if any(name in arguments for name in parameters):
-        return change_in_words(workload, rule, f"{text} Its arguments set that, so change it there.")
+        return change_in_words(workload, rule, f"{text} The container's arguments set this, so change it there.")
     statements = [f"ALTER SYSTEM SET {name} = '{value}'" for name, value in parameters.items()]
     statements.append("SELECT pg_reload_conf()")
     pods = sorted(pod["metadata"]["name"] for pod in workload.pods)

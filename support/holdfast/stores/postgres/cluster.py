@@ -51,12 +51,13 @@ from holdfast.stores.postgres.view import (
     synchronous_in,
 )
 
-SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')  # postmaster first: it starts no further child
-_HISTORY = 3  # changes of the primary that a diagnosis lists
-_RENEWAL_S = 0.05  # seconds between two looks at the lease
-_POLL_S = 0.5  # between two attempts to find the primary
-_SECONDS = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = %s"
-_ASK_S = 3.0  # a member that is well answers in milliseconds; a frozen one must not hold up the view of the others
+# The postmaster is listed first, so that it cannot start more children.
+SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')
+_HISTORY_ENTRIES = 3  # how many changes of primary a diagnosis lists
+_LEASE_POLL_S = 0.05
+_PRIMARY_POLL_S = 0.5
+_SETTING_SECONDS_SQL = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = %s"
+_QUERY_TIMEOUT_S = 3.0  # a healthy member responds in milliseconds, and a frozen one must not delay the others
 
 
 class Postgres(
@@ -68,7 +69,7 @@ class Postgres(
     ReportsSynchronousReplicas,
     SwitchesOver,
 ):
-    """One PostgreSQL of the profile."""
+    """A PostgreSQL database in the cluster. It reads the members' roles, replication state and settings."""
 
     entry: PostgresSection
     labelled = True
@@ -78,24 +79,25 @@ class Postgres(
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        beside = [self.entry.manager_port] if self.entry.manager_port else []
-        self._access = Access(self, self.entry.port, "port", "", beside)
-        self._way = PrimaryService(self, self.entry.primary_endpoint.name)
+        manager_ports = [self.entry.manager_port] if self.entry.manager_port else []
+        self._access = Access(self, self.entry.port, "port", "", manager_ports)
+        self._write_service = PrimaryService(self, self.entry.primary_endpoint.name)
 
     @classmethod
     def processes_of(cls, entry: WorkloadSection) -> Sequence[Processes]:
-        """Its manager's first, so that this does not see the server stop."""
+        """Return a member's processes. The failover manager comes first, so that it does not see the server stop."""
         key = cast(PostgresSection, entry).manager
-        return (*(MANAGERS[key].processes if key else ()), SERVER)
+        manager_processes = MANAGERS[key].processes if key else ()
+        return (*manager_processes, SERVER)
 
     @cached_property
     def manager(self) -> Manager:
-        """What fails it over; without one, only the members are asked."""
+        """The client for the failover manager, or a SQL-only fallback if the database has none."""
         return MANAGERS[self.entry.manager].open(self, self.entry.failover) if self.entry.manager else BySql(self)
 
     @property
     def keeps_record(self) -> bool:
-        """Whether its manager records which member leads, and each change."""
+        """Whether the failover manager records the current primary and each change of primary."""
         return bool(getattr(self.manager, "keeps_record", True))
 
     @property
@@ -105,7 +107,7 @@ class Postgres(
 
     @property
     def leader_address(self) -> str:
-        """The name under which clients reach the primary, with its port where that is another one than the members'."""
+        """The host name at which clients reach the primary, with its port if that differs from the members'."""
         return self.address_of(self.entry.primary_endpoint)
 
     def address_of(self, endpoint: Way) -> str:
@@ -114,66 +116,89 @@ class Postgres(
         return hosts if endpoint.port == self.entry.port else f"{hosts}:{endpoint.port}"
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
+        """Run `SELECT 1` on a server. Return why it failed, or an empty string if it succeeded."""
         sql = self._sql_as(self._reader, port)
         try:
-            one = sql.value(ip, "SELECT 1 AS one", within=within)
+            result = sql.value(ip, "SELECT 1 AS one", within=within)
         except SqlError as error:
-            self._demand_authentication(ip, error)
-            return f"does not answer: {error.error}"
+            self._raise_if_login_rejected(ip, error)
+            return f"does not respond: {error.error}"
         self._access.proven |= self.entry.least == 1
-        return "" if one == 1 else "answers nonsense"
+        return "" if result == 1 else "returns a wrong result for SELECT 1"
 
     def problems(self, deadline: Deadline) -> list[str]:
-        """Also requires one undisputed primary whose replicas follow it as configured."""
-        found = Workload.problems(self, deadline)
+        """Return why the database is unhealthy: unready pods, no agreed primary, or replication not as configured."""
+        pod_problems = Workload.problems(self, deadline)
         if not self.is_watched:
-            return found
+            return pod_problems
         view = self.view(deadline)
-        copied = [*asynchrony_in(view), *view.unsafe_durability] if is_synchronous(view.settings) else []
-        return [*found, *disputes_in(view), *gaps_in(view, self.entry.least - 1), *copied]
+        sync_problems = [*asynchrony_in(view), *view.unsafe_durability] if is_synchronous(view.settings) else []
+        return [*pod_problems, *disputes_in(view), *gaps_in(view, self.entry.least - 1), *sync_problems]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """The primary is disputed, or a replica does not stream. Asynchronous replication is only a setting."""
-        settled = follow_one_leader(self.entry.least - 1)
-        return list(settled.complaints(self.view(deadline))) if self.is_watched else []
+        """Return signs of an unfinished failover: no agreed primary, or a replica that is not streaming.
+
+        Asynchronous replication is a setting and not a transient state, so it is not listed.
+        """
+        matcher = follow_one_leader(self.entry.least - 1)
+        return list(matcher.complaints(self.view(deadline))) if self.is_watched else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """It is also a gap when no replica is synchronous, or a commit does not wait for it."""
+        """Return the current primary and any problems with the roles or the replication.
+
+        With a failover manager, it is also a problem if no replica is synchronous, or if commits do not wait for it.
+        """
         view = self.view(deadline)
-        copied = [*asynchrony_in(view), *view.unsafe_durability] if self.entry.failover else []
-        gaps = [*gaps_in(view, self.entry.least - 1), *copied]
+        sync_problems = [*asynchrony_in(view), *view.unsafe_durability] if self.entry.failover else []
+        replica_problems = [*gaps_in(view, self.entry.least - 1), *sync_problems]
         leader = view.leader.pod if view.leader else None
-        silent = [member.name for member in view.members if member.error]
+        unresponsive = [member.name for member in view.members if member.error]
         return Leadership(
-            str(view), disputes_in(view), len(view.members) - 1, gaps, leader, view.timeline, silent=silent
+            str(view),
+            disputes_in(view),
+            len(view.members) - 1,
+            replica_problems,
+            leader,
+            view.timeline,
+            silent=unresponsive,
         )
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """Every member's settings count, since each may be promoted. Raises Unknown when they cannot be read."""
+        """Return the settings that can lose confirmed writes. Raise Unknown if they cannot be read.
+
+        With a failover manager, every member is checked, because any of them may be promoted.
+        """
         if self.entry.failover is None or self.entry.least == 1:
             self.demand_access()
             if not (pods := self.ready_pods()):
-                raise Unknown(f"no member of {self.name} is ready to tell its settings")
-            primary = self.leading_pod() if pods[1:] else pods[0]
-            counts = not self.entry.failover and (self.is_watched or self._on_no_volume(primary))
-            lost = rules.detect_missing_volume(self, primary) if counts else []
-            return self._losses(primary, [], lost, replicated=False)
+                raise Unknown(f"the settings of {self.name} cannot be read, because none of its members is ready")
+            primary = self.leading_pod() if len(pods) > 1 else pods[0]
+            check_volume = not self.entry.failover and (self.is_watched or self._lacks_data_volume(primary))
+            volume_findings = rules.detect_missing_volume(self, primary) if check_volume else []
+            return self._find_data_loss_risks(primary, [], volume_findings, replicated=False)
         view = self.view(deadline)
         while not view.knows_replication and len(view.behind) < 2 and not deadline.over:  # a failover may be ending
-            SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_S))
+            SYSTEM_CLOCK.sleep(deadline.left(at_most=_PRIMARY_POLL_S))
             view = self.view(deadline)
         if view.leader is None or not view.knows_replication:
             reasons = "; ".join(disputes_in(view)) or view.replication_error
-            raise Unknown(f"no primary of {self.name} could be asked whether its replicas are synchronous: {reasons}")
+            raise Unknown(f"the replication state of {self.name} cannot be read from a primary: {reasons}")
         replicas = [member.pod for member in view.members if member.follows]
-        by_setting = view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
+        is_configured_async = (
+            view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
+        )
         if getattr(self.entry.failover, "name", "") == auto_failover.NAME:
-            by_setting = False  # it clears the setting while a standby catches up, and then restores it
-        behind = [rules.ASYNCHRONOUS.found(one, passing=not by_setting) for one in asynchrony_in(view)]
-        return self._losses(view.leader.pod, replicas, behind)
+            is_configured_async = False  # it clears the setting while a standby catches up, and then restores it
+        async_findings = [
+            rules.ASYNCHRONOUS.found(problem, passing=not is_configured_async) for problem in asynchrony_in(view)
+        ]
+        return self._find_data_loss_risks(view.leader.pod, replicas, async_findings)
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
-        """Return the findings. A write Service that selects replicas is listed although it hides the primary."""
+        """Return the settings that put promises at risk.
+
+        A write Service that also selects replicas is reported even though it keeps holdfast from finding the primary.
+        """
         try:
             return super().findings(deadline, only)
         except Unknown:
@@ -182,217 +207,273 @@ class Postgres(
                 raise
             return self.mended(wrong_services)
 
-    def _on_no_volume(self, pod: Pod) -> bool:
-        """Return whether the data is not even on an emptyDir, so that a crash loses it, too."""
+    def _lacks_data_volume(self, pod: Pod) -> bool:
+        """Return whether the pod's data is not on any volume, not even an emptyDir, so that a container
+        crash loses it.
+        """
         folder = main_data_folder(self, pod)
         body = self.system.cluster.get("pods", pod.name, self.system.namespace)
         return bool(folder) and mount_under(body, self.entry.container, folder) is None
 
     def demand_access(self) -> None:
-        """AccessDenied: if a member keeps the suite out."""
+        """Raise AccessDenied if holdfast cannot connect or log in to a member."""
         pods = [pod for pod in self.pods() if not pod.leaving]
-        self._access.judge(pods, {pod.name: told for pod in pods if (told := self.silence(pod.ip, _ASK_S))})
+        self._access.judge(pods, {pod.name: error for pod in pods if (error := self.silence(pod.ip, _QUERY_TIMEOUT_S))})
 
     def leader_record(self) -> tuple[str, str]:
-        """The member in the leader record, and the address of the one that writes go to; empty when there is none.
+        """Return the primary's name according to the failover manager, and the IP address that writes are routed to.
 
-        Without a failover manager, an only member is the primary.
+        Each is an empty string if there is none. Without a failover manager, a single member is the primary.
         """
         if self.entry.failover is None and self.entry.least == 1:
             pods = self.ready_pods()
             return (pods[0].name, pods[0].ip) if len(pods) == 1 else ("", "")
-        named, behind, _ = self._leading()
-        return named, behind[0] if len(behind) == 1 else ""
+        recorded_primary, write_ips, _ = self._locate_primary()
+        return recorded_primary, write_ips[0] if len(write_ips) == 1 else ""
 
     def leading_pod(self) -> Pod:
-        """The pod behind the write Service. Raises Unknown when there is none."""
+        """Return the primary's pod, which is the one behind the write Service. Raise Unknown if there is none."""
         address = self.leader_record()[1]
         for pod in self.pods():
             if pod.ip == address and not pod.leaving:
                 return pod
-        raise Unknown(f"no database member has the leader's address {address or '(none)'}")
+        raise Unknown(f"no database member has the IP address that writes are routed to ({address or 'none'})")
 
     def followers(self) -> list[Pod]:
+        """Return the ready replica pods."""
         address = self.leader_record()[1]
         return [pod for pod in self.ready_pods() if pod.ip != address]
 
     def sync_follower(self) -> str:
-        """The synchronous replicas, comma-separated."""
-        return self._synchronous(lambda: self._replication(self.leader_record()[1])[0])
+        """Return the names of the synchronous replicas, separated by commas."""
+        return self._synchronous_names(lambda: self._read_replication(self.leader_record()[1])[0])
 
     def view(self, deadline: Deadline) -> ClusterView:
-        """All sources, each asked anew, none longer than a few seconds."""
-        del deadline  # a member that was given only its last milliseconds would look silent
-        named, behind, unanswered = self._leading()
-        address = behind[0] if len(behind) == 1 else ""
-        replication, replication_error = self._replication(address)
+        """Query the members, the failover manager and the write Service, and return a snapshot of the cluster's state.
+
+        Nothing is cached, and each query times out after a few seconds.
+        """
+        del deadline  # a member that got only the deadline's last milliseconds would seem unresponsive
+        recorded_primary, write_ips, proxy_error = self._locate_primary()
+        address = write_ips[0] if len(write_ips) == 1 else ""
+        replication, replication_error = self._read_replication(address)
         return ClusterView(
-            members=self._members(),
-            record_leader=named,
+            members=self._query_members(),
+            record_leader=recorded_primary,
             record_address=address,
-            sync_follower=self._synchronous(lambda: replication),
+            sync_follower=self._synchronous_names(lambda: replication),
             replication=replication,
             settings=self.settings(),
             leader_label=self.roles[1],
-            unsafe_durability=self._unsafe_durability(address) if self.entry.failover else (),
-            behind=behind,
-            unanswered=unanswered,
+            unsafe_durability=self._find_unsafe_durability(address) if self.entry.failover else (),
+            behind=write_ips,
+            unanswered=proxy_error,
             replication_error=replication_error,
             mode_name=getattr(self.manager, "mode_name", "synchronous replication"),
         )
 
     def settings(self) -> Mapping[str, Any]:
-        """The live settings of the failover; empty when unreadable."""
+        """Return the failover manager's live settings, or an empty mapping if they cannot be read."""
         return self.manager.settings()
 
     def history(self) -> list[list[Any]]:
-        """The recorded changes of leadership: timeline, position, reason, time, new primary."""
+        """Return the recorded changes of primary, each as [timeline, WAL position, reason, time, new primary]."""
         return self.manager.history()
 
     def synchronous(self) -> list[str]:
+        """Return the names of the synchronous replicas."""
         return list(filter(None, self.sync_follower().split(",")))
 
     def evictable(self) -> list[Pod]:
-        """Only replicas, the synchronous one last: moving the primary costs seconds, which is another promise."""
-        waited_for = self.synchronous()
-        return sorted(self.followers(), key=lambda pod: pod.name in waited_for)
+        """Return the pods that an eviction test may evict: the replicas, with the synchronous ones last.
+
+        Evicting the primary causes seconds of downtime, which a different promise covers.
+        """
+        synchronous_names = self.synchronous()
+        return sorted(self.followers(), key=lambda pod: pod.name in synchronous_names)
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        """Return a fault that requests a switchover to `candidate`. With `awaited`, it fails unless that happens."""
         return self.manager.handover(leader, candidate, awaited=awaited)
 
     def await_worst_moment(self) -> None:
-        """Just after the primary has renewed its lease, where the manager tells when it does."""
-        renewal: Callable[[], str] = getattr(self.manager, "renewal", str) if self.entry.failover else str
-        if last := renewal():
+        """Wait until the primary has just renewed its lease, which is when a failover takes longest.
+
+        Return at once if the failover manager does not report renewals.
+        """
+        read_renewal: Callable[[], str] = getattr(self.manager, "renewal", str) if self.entry.failover else str
+        if last_renewal := read_renewal():
             loop_wait = self.manager.timing(self.settings(), self.system.clients()).loop_wait
             with contextlib.suppress(Broken):  # the takeover is measured all the same
                 reason = "The primary must renew its lease"
-                eventually(lambda _: renewal(), not_(last), loop_wait + _ASK_S, reason, pause=steadily(_RENEWAL_S))
+                eventually(
+                    lambda _: read_renewal(),
+                    not_(last_renewal),
+                    loop_wait + _QUERY_TIMEOUT_S,
+                    reason,
+                    pause=steadily(_LEASE_POLL_S),
+                )
 
     def data_folders(self, pod: Pod) -> list[str]:
-        """The data directory, and the write-ahead log in it."""
+        """Return the paths of the pod's data directory and WAL directory."""
         folder = str(self.sql.value(pod.ip, "SELECT current_setting('data_directory') AS folder"))
         return [folder, f"{folder}/pg_wal"]
 
     def _known_data_folders(self, pod: Pod) -> list[str]:
-        """pg_settings hides it from an account without pg_monitor, and logs no error; PGDATA tells then."""
+        """Return the paths of the pod's data and WAL directories, or an empty list if they cannot be determined.
+
+        pg_settings hides the path from an account without pg_monitor, and logs no error. PGDATA is the fallback.
+        """
         body = self.system.cluster.get("pods", pod.name, self.system.namespace)
-        own = (one for one in body["spec"]["containers"] if one["name"] == self.entry.container)
-        folder = next((its.get("value") for one in own for its in one.get("env", []) if its["name"] == "PGDATA"), "")
+        variables = []
+        for container in body["spec"]["containers"]:
+            if container["name"] == self.entry.container:
+                variables.extend(container.get("env", []))
+        folder = next((variable.get("value") for variable in variables if variable["name"] == "PGDATA"), "")
         with contextlib.suppress(SqlError, Unknown):
             folder = self.sql.value(pod.ip, "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
         return [folder, f"{folder}/pg_wal"] if folder and "$" not in folder else []
 
     def seconds_of(self, setting: str) -> float:
-        """A setting of the primary whose unit is milliseconds, in seconds."""
-        return float(self.sql.value(self.leader_address, _SECONDS, [setting]))
+        """Read a millisecond setting from the primary, and return its value in seconds."""
+        return float(self.sql.value(self.leader_address, _SETTING_SECONDS_SQL, [setting]))
 
     def failover_blocked(self) -> str:
-        """A manager that is paused."""
+        """Return a message if automatic failover is paused, or else an empty string."""
         return PAUSED if self.manager.timing(self.view(Deadline(LOOK_S)).settings, self.system.clients()).paused else ""
 
     def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
-        """Raises Unknown when the manager's settings cannot be read."""
-        if not (live := self.settings()):
-            raise Unknown("the live settings of the failover cannot be read")
-        settings = self.manager.timing(live, self.system.clients())
-        history = [" ".join(map(str, entry[:5])) for entry in self.history()[-_HISTORY:]]
-        seen = [", ".join(f"{name} {value}" for name, value in settings.lines()), str(settings.takeover())]
-        return [*seen, f"history: {'; '.join(history) or 'no change of leadership yet'}"], settings.blame(limit)
+        """Return lines about the failover settings and history, and the reasons why a failover would exceed `limit`.
 
-    def _leading(self) -> tuple[str, list[str], str]:
-        """The member in the leader record, the addresses to which writes go, and why a proxy did not tell them."""
-        behind = self._way.look()
-        host_lists.require_write_endpoint(self, self._way.service, behind)
-        addresses, unanswered = behind.addresses, ""
-        if behind.proxied:
+        Raise Unknown if the failover manager's settings cannot be read.
+        """
+        if not (live_settings := self.settings()):
+            raise Unknown("the failover manager's live settings cannot be read")
+        settings = self.manager.timing(live_settings, self.system.clients())
+        history = [" ".join(map(str, entry[:5])) for entry in self.history()[-_HISTORY_ENTRIES:]]
+        observations = [", ".join(f"{name} {value}" for name, value in settings.lines()), str(settings.takeover())]
+        observations.append(f"history: {'; '.join(history) or 'the primary has not changed yet'}")
+        return observations, settings.blame(limit)
+
+    def _locate_primary(self) -> tuple[str, list[str], str]:
+        """Return the recorded primary's name, the IP addresses that writes are routed to, and a proxy's
+        error, if any.
+        """
+        backends = self._write_service.look()
+        host_lists.require_write_endpoint(self, self._write_service.service, backends)
+        addresses, proxy_error = backends.addresses, ""
+        if backends.proxied:
             try:
-                addresses = self.answering(self._way, self.leader_address)
+                addresses = self.answering(self._write_service, self.leader_address)
             except SqlError as error:
                 endpoint = self.entry.primary_endpoint
                 explain = authentication.turned_away if endpoint.is_host_list else authentication.of_proxy
-                if not self._way.proven and (refused := explain(self.name, endpoint.name, self.account, error)):
-                    raise refused from error
-                self._way.demand_access(behind, error.error)
-                addresses, unanswered = [], f"no member answers {endpoint.title}: {error.error}"
+                if not self._write_service.proven and (
+                    denied := explain(self.name, endpoint.name, self.account, error)
+                ):
+                    raise denied from error
+                self._write_service.demand_access(backends, error.error)
+                addresses = []
+                proxy_error = f"no member responds {endpoint.title}: {error.error}"
         if self.keeps_record:
-            return self.manager.leader(behind.endpoints), addresses, unanswered
-        return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, unanswered
+            return self.manager.leader(backends.endpoints), addresses, proxy_error
+        return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, proxy_error
 
-    def answering(self, way: PrimaryService, address: str) -> list[str]:
-        """The address of the member that answers through a proxy. Raises SqlError, or AccessDenied if none is."""
-        started, pods = self.own_sql.value(address, WHO, within=_ASK_S), self.pods()
-        members = [] if started in self.aliases else [self._member(pod) for pod in pods]
-        if members and started not in self.aliases and all(one.follows is not None for one in members):
-            way.refuse_stranger()
-        way.proven = True
+    def answering(self, service: PrimaryService, address: str) -> list[str]:
+        """Query through a proxy, and return a list with the IP address of the member that responds, if it is known.
+
+        Raise SqlError if the query fails, and AccessDenied if the server is not a member of this database.
+        """
+        started = self.own_sql.value(address, WHO, within=_QUERY_TIMEOUT_S)
+        pods = self.pods()
+        # Querying a member adds its start time to `aliases`.
+        members = [] if started in self.aliases else [self._query_member(pod) for pod in pods]
+        if members and started not in self.aliases and all(member.follows is not None for member in members):
+            service.refuse_stranger()
+        service.proven = True
         return [pod.ip for pod in pods if pod.name == self.aliases.get(started)]
 
-    def _synchronous(self, replication: Callable[[], Sequence[Row]]) -> str:
-        noted = self.manager.synchronous()
-        return ",".join(synchronous_in(replication())) if noted is None else noted
+    def _synchronous_names(self, read_replication: Callable[[], Sequence[Row]]) -> str:
+        """Return the comma-separated synchronous replicas, from the failover manager or else from
+        pg_stat_replication.
+        """
+        recorded = self.manager.synchronous()
+        return ",".join(synchronous_in(read_replication())) if recorded is None else recorded
 
-    def _demand_authentication(self, who: str, error: SqlError) -> None:
-        """A member that forgets the account after all have accepted it has come back without its data."""
-        if not self._access.proven and (refused := authentication.turned_away(self.name, who, self._reader, error)):
-            raise refused from error
+    def _raise_if_login_rejected(self, host: str, error: SqlError) -> None:
+        """Raise AccessDenied if the error is a rejected login, unless all members have accepted the account before.
 
-    def _members(self) -> list[Member]:
-        members = [self._member(pod) for pod in self.pods() if not pod.leaving]
+        A later rejection is not a mistake in the profile: it means that the member came back without its data.
+        """
+        if not self._access.proven and (denied := authentication.turned_away(self.name, host, self._reader, error)):
+            raise denied from error
+
+    def _query_members(self) -> list[Member]:
+        """Return the state of every member that is not terminating. Raise AccessDenied if one blocks holdfast."""
+        members = [self._query_member(pod) for pod in self.pods() if not pod.leaving]
         if sum(member.follows is False for member in members) > 1:
             return members  # two primaries break the promise, even if another member denies access
-        silent = {member.name: member.error for member in members if member.follows is None}
-        doubt = silent and not self._access.proven
-        self._access.judge([one.pod for one in members], silent, down=self.manager.stopped() if doubt else ())
-        answering = [member for member in members if member.name not in silent]
+        errors = {member.name: member.error for member in members if member.follows is None}
+        may_be_blocked = errors and not self._access.proven
+        self._access.judge(
+            [member.pod for member in members], errors, down=self.manager.stopped() if may_be_blocked else ()
+        )
+        responsive = [member for member in members if member.name not in errors]
         self.manager.demand_access(
-            [one.pod for one in answering], {one.name: one.error for one in answering if one.error}
+            [member.pod for member in responsive], {member.name: member.error for member in responsive if member.error}
         )
         return members
 
-    def _member(self, pod: Pod) -> Member:
+    def _query_member(self, pod: Pod) -> Member:
+        """Return the role and timeline that a member reports, and remember its start time to identify it by."""
         label = pod.labels.get(self.roles[0], "")
-        names, unsaid = self.manager.named_by(pod, _ASK_S)
+        reported_primaries, manager_error = self.manager.named_by(pod, _QUERY_TIMEOUT_S)
         try:
-            own = self.sql.ask(pod.ip, OWN_VIEW, within=_ASK_S)[0]
+            state = self.sql.ask(pod.ip, OWN_VIEW, within=_QUERY_TIMEOUT_S)[0]
         except SqlError as error:
-            self._demand_authentication(pod.name, error)
-            return Member(pod, label, None, "", names, error=f"does not answer: {error.error}")
-        self.aliases[str(own.get("started"))] = pod.name
-        receiver, timeline = str(own["receiver"] or ""), int(own["timeline"] or 0)
-        return Member(pod, label, bool(own["follows"]), receiver, names, timeline, unsaid)
+            self._raise_if_login_rejected(pod.name, error)
+            return Member(pod, label, None, "", reported_primaries, error=f"does not respond: {error.error}")
+        self.aliases[str(state.get("started"))] = pod.name
+        receiver, timeline = str(state["receiver"] or ""), int(state["timeline"] or 0)
+        return Member(pod, label, bool(state["follows"]), receiver, reported_primaries, timeline, manager_error)
 
-    def _replication(self, address: str) -> tuple[list[Row], str]:
+    def _read_replication(self, address: str) -> tuple[list[Row], str]:
         """Return the primary's pg_stat_replication, and the error if it could not be read."""
         try:
-            rows = self.sql.ask(address, REPLICATION, within=_ASK_S) if address else []
+            rows = self.sql.ask(address, REPLICATION, within=_QUERY_TIMEOUT_S) if address else []
         except SqlError as error:
             return [], error.error
         if any(row["state"] is None for row in rows):
-            seen = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
-            raise access_denied(self.name, seen, authentication.filled(authentication.MONITOR, self._reader))
+            observation = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
+            raise access_denied(self.name, observation, authentication.filled(authentication.MONITOR, self._reader))
         replicas = [pod for pod in self.pods() if pod.ip != address] if rows else []
         return by_pod(rows, replicas), ""
 
-    def _unsafe_durability(self, address: str) -> list[str]:
+    def _find_unsafe_durability(self, address: str) -> list[str]:
+        """Return a message for each setting that lets the server confirm a write before it is safely on disk."""
         try:
             settings = durability.read_settings(self.sql, address) if address else []
         except SqlError as error:
-            return [f"how writes are confirmed cannot be read ({error.error})"]
-        return [risk for one in settings if (risk := one.risk())]
+            return [f"the settings fsync and synchronous_commit cannot be read ({error.error})"]
+        return [risk for setting in settings if (risk := setting.risk())]
 
-    def _losses(
-        self, leader: Pod, replicas: Sequence[Pod], known: Sequence[str] = (), *, replicated: bool = True
+    def _find_data_loss_risks(
+        self, leader: Pod, replicas: Sequence[Pod], known_risks: Sequence[str] = (), *, replicated: bool = True
     ) -> list[str]:
-        """The known risks, and those of settings and tables. AccessDenied: if there is none but one may be hidden."""
-        sql_in = partial(self._sql_as, self._reader, 0)
-        declared = [one for one in self.declared if one.rule is rules.UNSAFE_AT_START]
-        found, hidden = durability.risks_of(sql_in, leader, replicas, declared, replicated=replicated)
-        if hidden and not (known or found):
+        """Return `known_risks` plus the settings and unlogged tables that can lose confirmed writes.
+
+        Raise AccessDenied if there are none but the account cannot see the server's `synchronous_commit`.
+        """
+        client_for_database = partial(self._sql_as, self._reader, 0)
+        declared = [finding for finding in self.declared if finding.rule is rules.UNSAFE_AT_START]
+        findings, has_hidden_setting = durability.risks_of(
+            client_for_database, leader, replicas, declared, replicated=replicated
+        )
+        if has_hidden_setting and not (known_risks or findings):
             raise durability.kept_hidden(self.name, self._reader)
-        return [*known, *found]
+        return [*known_risks, *findings]
 
 
 def postgres_of(system: Installation) -> Postgres:
-    """The database of a scenario whose sentences are PostgreSQL's own."""
+    """Return the scenario's database, typed as `Postgres`, for steps that apply only to PostgreSQL."""
     return cast(Postgres, system.database)

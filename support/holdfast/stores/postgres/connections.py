@@ -5,10 +5,10 @@ from __future__ import annotations
 from holdfast.clients.sql import SqlClient
 from holdfast.scenario.platform.store_abilities import ConnectionLimit
 
-_QUERY_S = 5.0
+_TIMEOUT_S = 5.0
 # Every role sees the database and the role of all sessions, but only a privileged one sees their type.
 # A session that is older than this query belongs to a pooler, whose clients share the connections that it holds.
-_LIMITS = f"""/*NO LOAD BALANCE*/
+_LIMITS_SQL = f"""/*NO LOAD BALANCE*/
 WITH clients AS (
   SELECT datid, usesysid FROM pg_stat_activity
   WHERE pid <> pg_backend_pid() AND datid IS NOT NULL AND usesysid IS NOT NULL
@@ -28,13 +28,13 @@ WITH clients AS (
   FROM pg_database WHERE datname = current_database()
 )
 SELECT * FROM limits WHERE most >= 0 AND NOT EXISTS (
-  SELECT FROM pg_stat_activity WHERE pid = pg_backend_pid() AND backend_start < now() - interval '{2 * _QUERY_S} s'
+  SELECT FROM pg_stat_activity WHERE pid = pg_backend_pid() AND backend_start < now() - interval '{2 * _TIMEOUT_S} s'
 )"""  # noqa: S608
 
 
 def read_limits(sql: SqlClient, address: str) -> list[ConnectionLimit]:
-    """Return the limits that count this client's connections. Raise SqlError."""
+    """Return the connection limits that apply to this client, with their current use. Raise SqlError on failure."""
     return [
         ConnectionLimit(address, str(row["setting"]), int(row["most"]), int(row["used"]), int(row["reserved"]))
-        for row in sql.ask(address, _LIMITS, within=_QUERY_S)
+        for row in sql.ask(address, _LIMITS_SQL, within=_TIMEOUT_S)
     ]

@@ -1,4 +1,4 @@
-"""Finds PostgreSQL in a namespace; each manager describes the clusters that it runs."""
+"""Finds the PostgreSQL databases in a namespace, and drafts their profile entries."""
 
 from __future__ import annotations
 
@@ -22,259 +22,357 @@ from holdfast.stores.postgres import auto_failover, changes, host_lists, rules
 from holdfast.stores.postgres.manager import MANAGERS
 
 _PORT = 5432
-UNPUBLISHED = "no publication of its database may take in new tables"
+UNPUBLISHED = "its database must have no publication that includes new tables"
 
 
-def server_of(one: DeclaredWorkload) -> Json | None:
-    """The container that is a PostgreSQL; None when there is none."""
-    return one.server(_PORT, pattern("postgres.servers"))
+def server_of(workload: DeclaredWorkload) -> Json | None:
+    """Return the workload's PostgreSQL container, or None if it has none."""
+    return workload.server(_PORT, pattern("postgres.servers"))
 
 
 def resources() -> Mapping[str, str]:
-    return {kind: label for manager in MANAGERS.values() for kind, label in manager.resources.items()}
+    """Return the custom resource kinds that the failover managers use, each with the label of its pods."""
+    labels: dict[str, str] = {}
+    for manager in MANAGERS.values():
+        labels.update(manager.resources)
+    return labels
 
 
-def databases(around: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    """Each PostgreSQL there, with its poolers: those that a manager claims, then the others."""
-    servers = {one: server for one in workloads if (server := server_of(one))}
-    found = [one for manager in MANAGERS.values() for one in manager.discover(around, servers)]
-    claimed = {(one.kind, name) for entry in found for one in entry.covers for name in one.names}
-    found += _unclaimed({one: server for one, server in servers.items() if (one.kind, one.name) not in claimed})
-    others = (one for one in workloads if found and one not in servers)
-    ports, mentions = {_PORT, *(one.entry.get("port", _PORT) for one in found)}, Mentions(workloads)
-    proxies = [its for one in others for its in proxies_in(one, ports, "postgres")]
-    before = by_store(proxies, [one.covers[0] for one in found if one.section and one.covers])
-    for one in found:
-        yield _with_ways(one, before[one.covers[0]], mentions) if one.section and one.covers else one
-    yield from stores_outside(around, [one for one in workloads if one not in servers], "postgres", _outside)
+def databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+    """Yield a draft profile entry for each PostgreSQL database, including its connection poolers.
 
-
-def _outside(found: Found, told: Address) -> Found:
-    """With the account of the application that names it."""
-    user = {"user_from": told.user_from} if told.user_from else {"user": told.user or "postgres"}
-    account = {"secret": told.password, **user, "database": told.database or "postgres"}
-    known = {"secret": told.password, "user": told.user or told.user_from, "database": told.database}
-    guessed = ", ".join(key for key, value in known.items() if not value)
-    comment = f"put in what no setting tells: {guessed}" if guessed else "the application's; holdfast may have its own"
-    return replace(
-        found,
-        entry={**found.entry, "account": account, **({"tls": True} if told.tls else {})},
-        unseen=[*found.unseen, *([] if told.password else [NO_LOGIN])],
-        comments={**found.comments, "account": comment},
+    Databases with a supported failover manager come first, and external ones last.
+    """
+    servers = {workload: server for workload in workloads if (server := server_of(workload))}
+    drafts: list[Found] = []
+    for manager in MANAGERS.values():
+        drafts.extend(manager.discover(namespace, servers))
+    claimed: set[tuple[str, str]] = set()
+    for draft in drafts:
+        for covered in draft.covers:
+            claimed.update((covered.kind, name) for name in covered.names)
+    drafts += _draft_unmanaged(
+        {workload: server for workload, server in servers.items() if (workload.kind, workload.name) not in claimed}
     )
 
+    other_workloads = [workload for workload in workloads if workload not in servers]
+    ports = {_PORT, *(draft.entry.get("port", _PORT) for draft in drafts)}
+    mentions = Mentions(workloads)
+    proxies: list[Proxy] = []
+    if drafts:
+        for workload in other_workloads:
+            proxies.extend(proxies_in(workload, ports, "postgres"))
+    proxies_by_database = by_store(proxies, [draft.covers[0] for draft in drafts if draft.section and draft.covers])
+    for draft in drafts:
+        if draft.section and draft.covers:
+            yield _with_endpoints(draft, proxies_by_database[draft.covers[0]], mentions)
+        else:
+            yield draft
+    yield from stores_outside(namespace, other_workloads, "postgres", _with_application_account)
 
-def _unclaimed(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
-    """Workloads of one owner are one database, and a replica belongs to the primary that it names."""
-    witnesses = [one for one, server in servers.items() if pattern("postgres.witnesses").search(one.text(server))]
-    yield from (Found("", one.name, "a witness, which votes and keeps no data", {}, covers=[one]) for one in witnesses)
+
+def _with_application_account(draft: Found, address: Address) -> Found:
+    """Return an external database's draft entry with the credentials of the application that connects to it."""
+    user = {"user_from": address.user_from} if address.user_from else {"user": address.user or "postgres"}
+    account = {"secret": address.password, **user, "database": address.database or "postgres"}
+    entry = {**draft.entry, "account": account}
+    if address.tls:
+        entry["tls"] = True
+    detected = {"secret": address.password, "user": address.user or address.user_from, "database": address.database}
+    if missing := ", ".join(key for key, value in detected.items() if not value):
+        comment = f"fill in what could not be detected: {missing}"
+    else:
+        comment = "the application's account; you can give holdfast a separate one"
+    undetected = list(draft.unseen)
+    if not address.password:
+        undetected.append(NO_LOGIN)
+    return replace(draft, entry=entry, unseen=undetected, comments={**draft.comments, "account": comment})
+
+
+def _draft_unmanaged(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
+    """Yield draft profile entries for the PostgreSQL workloads that no supported failover manager runs.
+
+    Workloads with the same owner form one database, and a replica belongs to the primary that it refers to.
+    """
+    witnesses = [
+        workload for workload, server in servers.items() if pattern("postgres.witnesses").search(workload.text(server))
+    ]
+    for witness in witnesses:
+        yield Found("", witness.name, "a witness, which votes and keeps no data", {}, covers=[witness])
     monitors = [workload for workload, server in servers.items() if auto_failover.is_monitor(workload, server)]
     for monitor in monitors:
         yield Found("", monitor.name, auto_failover.MONITOR, {}, covers=[monitor])
     servers = {workload: server for workload, server in servers.items() if workload not in (*witnesses, *monitors)}
-    copies = [one for one, server in servers.items() if one.is_replica_only(server)]
-    groups: dict[object, list[DeclaredWorkload]] = {}
-    for one in (one for one in servers if one not in copies):
-        groups.setdefault(one.owner or one, []).append(one)
-    members = {group[0]: group for group in groups.values()}
-    for one in copies:
-        primary = nearest(one, [first for first in members if first.kind == one.kind])
+    replicas = [workload for workload, server in servers.items() if workload.is_replica_only(server)]
+    by_owner: dict[object, list[DeclaredWorkload]] = {}
+    for workload in servers:
+        if workload not in replicas:
+            by_owner.setdefault(workload.owner or workload, []).append(workload)
+    members = {group[0]: group for group in by_owner.values()}
+    for replica in replicas:
+        primary = nearest(replica, [first for first in members if first.kind == replica.kind])
         if primary:
-            members[primary].append(one)
+            members[primary].append(replica)
         else:
-            yield Found("", one.name, "a PostgreSQL that is only a replica of another one", {}, covers=[one])
+            yield Found("", replica.name, "a PostgreSQL that is only a replica of another one", {}, covers=[replica])
     for first, group in members.items():
-        yield _by_sql(merged(group), servers[first], fixed=any(one in copies for one in group))
+        fixed_primary = any(workload in replicas for workload in group)
+        yield _draft_generic(merged(group), servers[first], fixed_primary=fixed_primary)
 
 
-def _by_sql(one: DeclaredWorkload, server: Json, *, fixed: bool) -> Found:
-    """`fixed`: the first workload is the primary for good."""
-    text, port = f"{one.owner}\n{server.get('image')}\n{one.text(server)}", port_of(server, _PORT)
-    manager = named_in("postgres.managers", text) if one.size > 1 else ""
-    moved = one.size > 1 and not fixed and (one.services_for("leading") or follows_a_label(one))
-    manager = manager or ("an operator" if moved else "")
-    own = replace(one, others=()).leading_to(port)
-    writes = one.services_for("leading") or own
-    others = [its for its in one.leading_to(port) if its not in own]
-    entry = entry_of(one, server, writes) | read_service(one, others, port)
-    alone = services_for_writes(one, port, fails_over=bool(manager))
-    entry |= {"service": alone[0]} if alone and entry.get("service") not in alone else {}
+def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: bool) -> Found:
+    """Draft the profile entry of a database that has no failover manager, or one without a supported API.
+
+    `fixed_primary` means that the primary and the replicas are separate workloads, so their roles never change.
+    """
+    text = f"{workload.owner}\n{server.get('image')}\n{workload.text(server)}"
+    port = port_of(server, _PORT)
+    manager = ""
+    if workload.size > 1:
+        manager = named_in("postgres.managers", text)
+        primary_can_move = not fixed_primary and (workload.services_for("leading") or follows_a_label(workload))
+        if primary_can_move and not manager:
+            manager = "an operator"
+    first_workload_services = replace(workload, others=()).leading_to(port)
+    write_services = workload.services_for("leading") or first_workload_services
+    other_services = [service for service in workload.leading_to(port) if service not in first_workload_services]
+    entry = entry_of(workload, server, write_services) | read_service(workload, other_services, port)
+    primary_services = services_for_writes(workload, port, fails_over=bool(manager))
+    if primary_services and entry.get("service") not in primary_services:
+        entry["service"] = primary_services[0]
+
     if manager:
         risks = [
-            *one.risks(server, rules.WITH_FAILOVER),
-            *rules.detect_unsafe_manifests(one, server, ("PG-104",)),
-            *([] if _seems_synchronous(manager, text) else [as_guess(rules.ASYNCHRONOUS_FINDING)]),
+            *workload.risks(server, rules.WITH_FAILOVER),
+            *rules.detect_unsafe_manifests(workload, server, ("PG-104",)),
         ]
-        risks += [] if one.services_for("leading") or alone else [rules.writes_reach_replicas(entry)]
-        unseen = [f"how soon {manager} fails it over", "whether a replica is synchronous"]
-        return described(one, server, f"which {manager} fails over", entry | {"failover_by": manager}, risks, unseen)
-    no_failover = as_guess(rules.NO_FAILOVER_FINDING, unless=one.size == 1 or fixed)
+        if not _seems_synchronous(manager, text):
+            risks.append(as_guess(rules.ASYNCHRONOUS_FINDING))
+        if not workload.services_for("leading") and not primary_services:
+            risks.append(rules.writes_reach_replicas(entry))
+        undetected = [f"how long a failover by {manager} takes", "whether a replica is synchronous"]
+        entry = entry | {"failover_by": manager}
+        return described(workload, server, f"with failover by {manager}", entry, risks, undetected)
+
+    no_failover = as_guess(rules.NO_FAILOVER_FINDING, unless=workload.size == 1 or fixed_primary)
     risks = [
-        *one.risks(server, rules.WITHOUT_FAILOVER),
-        *rules.detect_unsafe_manifests(one, server, ("PG-111",)),
+        *workload.risks(server, rules.WITHOUT_FAILOVER),
+        *rules.detect_unsafe_manifests(workload, server, ("PG-111",)),
         no_failover,
     ]
-    if one.size == 1:
-        return described(one, server, "without failover", entry, risks)
-    if fixed:
-        how = "synchronous" if pattern("postgres.synchronous").search(text) else "asynchronous"
-        replicas = f"{one.size - 1} {how} replica{'s' * (one.size > 2)}"
-        shape = mark_inferred(f"a primary with {replicas} and no failover", MANIFESTS)
-        return described(one, server, shape, entry, risks)
-    unseen = ["how its members replicate; if something fails it over, name it: `failover_by: <name>`"]
-    return described(one, server, "without a failover manager that holdfast recognises", entry, risks, unseen)
+    if workload.size == 1:
+        return described(workload, server, "without failover", entry, risks)
+    if fixed_primary:
+        mode = "synchronous" if pattern("postgres.synchronous").search(text) else "asynchronous"
+        noun = "replicas" if workload.size > 2 else "replica"
+        topology = mark_inferred(f"a primary with {workload.size - 1} {mode} {noun} and no failover", MANIFESTS)
+        return described(workload, server, topology, entry, risks)
+    undetected = ["how its members replicate; if it has a failover manager, add `failover_by: <name>`"]
+    return described(workload, server, "without a failover manager that holdfast recognises", entry, risks, undetected)
 
 
 def _seems_synchronous(manager: str, manifest_text: str) -> bool:
+    """Return whether the manifests suggest that replication is synchronous."""
     if manager == auto_failover.NAME:
         return auto_failover.seems_synchronous(manifest_text)
     return bool(pattern("postgres.synchronous").search(manifest_text))
 
 
 def _writes_reach_replicas(database: Found) -> bool:
+    """Return whether discovery found that the database's write Service also selects replicas."""
     return any(finding.rule is rules.WRITES_REACH_REPLICAS for finding in database.findings)
 
 
 def _without_service_finding(database: Found) -> list[Finding]:
+    """Return the database's findings, except the one that its write Service also selects replicas."""
     return [finding for finding in database.findings if finding.rule is not rules.WRITES_REACH_REPLICAS]
 
 
-def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
-    """Poolers and proxies, and the Services that lead to the primary alone."""
-    port, writing = found.entry.get("port", _PORT), [one for one in proxies if not one.is_for_reads]
-    managed = not MANAGERS.keys().isdisjoint(found.entry)
-    own = services_for_writes(found.covers[0], port, fails_over=managed, poolers="postgres.poolers")
-    # A manager may fill in a Service that has no selector.
-    direct = listed(found.entry.get("service")) if managed and not _writes_reach_replicas(found) else []
-    found = replace(found, covers=[*found.covers, *dict.fromkeys(one.workload for one in proxies)])
-    found = _through(found, writing) if writing else found
-    ways = [*(one.address(port) for one in writing), *(one.partition(",")[0] for one in direct), *own]
-    if not ways and _writes_reach_replicas(found):
-        return _with_host_list(found, mentions)
-    return with_ways(found, ways, next(iter(listed(found.entry.get("service"))), ""), mentions)
+def _with_endpoints(draft: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
+    """Return the draft entry with its write endpoints: poolers, proxies and Services that select only the primary."""
+    port = draft.entry.get("port", _PORT)
+    write_proxies = [proxy for proxy in proxies if not proxy.is_for_reads]
+    has_manager = not MANAGERS.keys().isdisjoint(draft.entry)
+    primary_services = services_for_writes(draft.covers[0], port, fails_over=has_manager, poolers="postgres.poolers")
+    # A failover manager may maintain the Endpoints of a Service that has no selector.
+    managed_services = listed(draft.entry.get("service")) if has_manager and not _writes_reach_replicas(draft) else []
+    draft = replace(draft, covers=[*draft.covers, *dict.fromkeys(proxy.workload for proxy in proxies)])
+    if write_proxies:
+        draft = _with_proxies(draft, write_proxies)
+    endpoints = [proxy.address(port) for proxy in write_proxies]
+    endpoints.extend(service.partition(",")[0] for service in managed_services)
+    endpoints.extend(primary_services)
+    if not endpoints and _writes_reach_replicas(draft):
+        return _with_host_list(draft, mentions)
+    first_service = next(iter(listed(draft.entry.get("service"))), "")
+    return with_ways(draft, endpoints, first_service, mentions)
 
 
-def _with_host_list(found: Found, mentions: Mentions) -> Found:
-    """Draft a host list for a database whose primary no Service follows.
+def _with_host_list(draft: Found, mentions: Mentions) -> Found:
+    """Return the draft entry with a multi-host connection list, for a database without a Service for its primary.
 
     A Service that balances over all members stays a finding if an application names it, or if the manager has a role
     label that the Service could select.
     """
-    members = found.covers[0]
-    service = str(found.entry.get("service", "")).partition(":")[0]
-    is_meant_for_writes = "failover_by" not in found.entry or mentions.of([service], found)
+    members = draft.covers[0]
+    service = str(draft.entry.get("service", "")).partition(":")[0]
+    is_meant_for_writes = "failover_by" not in draft.entry or mentions.of([service], draft)
     host_list = host_lists.draft(members)
     if not host_list or (service and is_meant_for_writes and not host_lists.is_headless(members, service)):
-        return found
+        return draft
     return replace(
-        found,
-        entry={**found.entry, "writes_to": host_list},
+        draft,
+        entry={**draft.entry, "writes_to": host_list},
         ways=[host_list],
-        risks=_without_service_finding(found),
-        comments={**found.comments, "writes_to": host_lists.DRAFT_COMMENT},
+        risks=_without_service_finding(draft),
+        comments={**draft.comments, "writes_to": host_lists.DRAFT_COMMENT},
     )
 
 
-def _through(found: Found, proxies: Sequence[Proxy]) -> Found:
-    """The first of them becomes the first `service`."""
-    proxy, direct, distinct = proxies[0], found.entry.get("service"), {one.workload: one for one in proxies}.values()
-    risks = (risk for one in distinct for risk in one.risks(rules.PROXY_PROMISES))
-    found = _with_account_for(found, proxy)
-    way = proxy.address(found.entry.get("port", _PORT))
-    keeps = direct and not _writes_reach_replicas(found)
+def _with_proxies(draft: Found, proxies: Sequence[Proxy]) -> Found:
+    """Return the draft entry with the first proxy as its first `service`, and with the findings of all proxies."""
+    first_proxy = proxies[0]
+    direct_service = draft.entry.get("service")
+    distinct_proxies = {proxy.workload: proxy for proxy in proxies}.values()
+    draft = _with_pooler_account(draft, first_proxy)
+    endpoint = first_proxy.address(draft.entry.get("port", _PORT))
+    keep_direct_service = direct_service and not _writes_reach_replicas(draft)
+    risks: list[str] = list(_without_service_finding(draft))
+    for proxy in distinct_proxies:
+        risks.extend(proxy.risks(rules.PROXY_PROMISES))
+    blocked = list(draft.shut_out)
+    for proxy in proxies:
+        blocked.extend(proxy.workload.shut_out(proxy.target))
     return replace(
-        found,
-        what="; ".join([found.what, *(one.told for one in distinct)]),
-        entry={**found.entry, "service": [way, direct] if keeps else way},
-        risks=[*_without_service_finding(found), *risks],
-        comments={**found.comments, "service": f"{proxy.program} must let the account pass"},
-        shut_out=[*found.shut_out, *(told for one in proxies for told in one.workload.shut_out(one.target))],
+        draft,
+        what="; ".join([draft.what, *(proxy.told for proxy in distinct_proxies)]),
+        entry={**draft.entry, "service": [endpoint, direct_service] if keep_direct_service else endpoint},
+        risks=risks,
+        comments={**draft.comments, "service": f"{first_proxy.program} must accept the account"},
+        shut_out=blocked,
     )
 
 
-def _with_account_for(found: Found, proxy: Proxy) -> Found:
-    """A pooler that knows only the application's user does not let the superuser pass."""
-    one, settings = found.covers[0], proxy.workload.settings(proxy.workload.containers[0])
+def _with_pooler_account(draft: Found, proxy: Proxy) -> Found:
+    """Return the draft entry with the application's account if the pooler accepts that but not the superuser."""
+    workload = draft.covers[0]
+    settings = proxy.workload.settings(proxy.workload.containers[0])
     users = [settings[name] for name in filter(pattern("postgres.pooler_users").fullmatch, settings)]
-    if not users or found.entry["account"].get("user") in users or not (server := server_of(one)):
-        return found
-    account = _account(one, server, hint("postgres.passwords")[1:])
+    if not users or draft.entry["account"].get("user") in users or not (server := server_of(workload)):
+        return draft
+    account = _draft_account(workload, server, hint("postgres.passwords")[1:])
     if not account["secret"] or account.get("user") not in users:
-        return found
-    comment = f"the only one that {proxy.program} knows; it needs GRANT pg_monitor TO {account['user']}; {UNPUBLISHED}"
-    return replace(found, entry={**found.entry, "account": account}, comments={**found.comments, "account": comment})
+        return draft
+    comment = (
+        f"the only user that {proxy.program} accepts; it needs GRANT pg_monitor TO {account['user']}; {UNPUBLISHED}"
+    )
+    return replace(draft, entry={**draft.entry, "account": account}, comments={**draft.comments, "account": comment})
 
 
 def described(
-    one: DeclaredWorkload,
+    workload: DeclaredWorkload,
     server: Json,
-    above: str,
+    topology: str,
     entry: Mapping[str, Any],
     risks: Sequence[str],
     unseen: Sequence[str] = (),
     account: str = f"an account with fewer privileges will do; {UNPUBLISHED}",
     ports: Sequence[int] = (),
 ) -> Found:
-    """`ports`: those of its manager."""
-    what = f"a PostgreSQL of {one.size} members" if one.size > 1 else "a single PostgreSQL"
+    """Build the discovery result for a database from its draft profile entry and its findings.
+
+    `topology` ends its description, as in "without failover". `unseen` lists what could not be detected, `account` is
+    the comment on that key in the profile, and `ports` are the failover manager's ports.
+    """
+    size = f"a PostgreSQL of {workload.size} members" if workload.size > 1 else "a single PostgreSQL"
     if entry["account"]["secret"] is None:
         sources = [source["secretRef"]["name"] for source in server.get("envFrom", []) if "secretRef" in source]
-        # Something must stand there, so that the profile can be read; this is what the usual image demands.
-        guess = f"{sources[0]}/POSTGRES_PASSWORD" if sources and not one.around.secret_keys else ""
+        # The profile is invalid without a value, so guess the key that the official image requires.
+        guess = f"{sources[0]}/POSTGRES_PASSWORD" if sources and not workload.around.secret_keys else ""
         entry = {**entry, "account": {**entry["account"], "secret": guess}}
-        unseen, account = [*unseen, "the secret of an account"], "put in the secret of an account: no setting tells it"
-    closed = one.shut_out(entry.get("port", _PORT), *ports)
-    found = Found("postgres", one.name, f"{what}, {above}", entry, risks, unseen, {"account": account}, [one], closed)
+        unseen = [*unseen, "the Secret with an account's password"]
+        account = "fill in the Secret with the account's password, which could not be detected"
+    blocked = workload.shut_out(entry.get("port", _PORT), *ports)
+    draft = Found(
+        "postgres",
+        workload.name,
+        f"{size}, {topology}",
+        entry,
+        risks,
+        unseen,
+        {"account": account},
+        [workload],
+        blocked,
+    )
     if not server:
-        return found
-    return replace(found, changes=rules.fixes_for(one, server), data=changes.data_of(one, server))
+        return draft
+    return replace(draft, changes=rules.fixes_for(workload, server), data=changes.data_of(workload, server))
 
 
-def read_service(one: DeclaredWorkload, others: Sequence[Json] = (), port: int = _PORT) -> dict[str, str]:
-    """The Service that selects the replicas' role, or else the first of the others. A profile gives it no port."""
-    services = (*one.services_for("copying"), *others)
-    found = [its for its in services if any(its_port["port"] == port for its_port in its["spec"].get("ports", []))]
-    return {"followers": found[0]["metadata"]["name"]} if found else {}
+def read_service(workload: DeclaredWorkload, fallbacks: Sequence[Json] = (), port: int = _PORT) -> dict[str, str]:
+    """Return the profile key `followers` with the Service that selects the replicas, or an empty dict.
+
+    The Service must expose `port`, because a profile cannot give it a different one.
+    """
+    for service in (*workload.services_for("copying"), *fallbacks):
+        if any(service_port["port"] == port for service_port in service["spec"].get("ports", [])):
+            return {"followers": service["metadata"]["name"]}
+    return {}
 
 
 def entry_of(one: DeclaredWorkload, server: Json, services: Sequence[Json]) -> dict[str, Any]:
-    """Returns the keys that every PostgreSQL has in a profile; a secret that could not be seen is None."""
-    reached = one.reached(port_of(server, _PORT), services[:1])
-    account = _account(one, server, hint("postgres.passwords"))
-    return {**one.entry(server, _PORT), **reached, "account": account, **one.volume(server)}
+    """Return the profile keys that every PostgreSQL has, for the workload `one` and its container `server`.
+
+    The first of `services` is used for writes. `account.secret` is None if it could not be detected.
+    """
+    service_keys = one.reached(port_of(server, _PORT), services[:1])
+    account = _draft_account(one, server, hint("postgres.passwords"))
+    return {**one.entry(server, _PORT), **service_keys, "account": account, **one.volume(server)}
 
 
-def _account(one: DeclaredWorkload, server: Json, passwords: Sequence[str]) -> dict[str, Any]:
-    (secret, variable), sources = one.password(server, passwords), one.sources(server)
-    if not secret and (made := _of_operator(one)):
-        return made
+def _draft_account(workload: DeclaredWorkload, server: Json, password_variables: Sequence[str]) -> dict[str, Any]:
+    """Return the profile's `account` from the container's environment. Its `secret` is None if none was found."""
+    secret, variable = workload.password(server, password_variables)
+    sources = workload.sources(server)
+    if not secret and (operator_account := _find_operator_account(workload)):
+        return operator_account
     settings, secrets = sources.settings, sources.secrets
-    trusts = any(settings.get(name) == value for name, value in hint("postgres.without_password").items())
+    is_passwordless = any(settings.get(name) == value for name, value in hint("postgres.without_password").items())
 
-    def said(key: str, names: Sequence[str]) -> dict[str, str]:
+    def key_from_environment(key: str, names: Sequence[str]) -> dict[str, str]:
+        """Return a profile key with the value, or the Secret, of the first of these variables that is set."""
         name = next((name for name in names if name in secrets or settings.get(name)), "")
         return {f"{key}_from": secrets[name]} if name in secrets else {key: settings.get(name, "postgres")}
 
-    user = said("user", [(variable or "POSTGRES_PASSWORD").replace("PASSWORD", word) for word in ("USERNAME", "USER")])
-    # The application's database may be published. A superuser can make the suite's table in the one for maintenance.
-    official = "POSTGRES_USER" in settings | secrets and not any("BITNAMI" in name for name in settings)
-    official = official and "bitnami" not in str(server.get("image"))  # only the official image makes a superuser
-    mighty = official or user == {"user": "postgres"} or pattern("postgres.superusers").fullmatch(variable)
-    names = [] if mighty else list(filter(pattern("postgres.databases").fullmatch, settings | secrets))
-    return {"secret": secret or ("" if trusts else None), **user, **said("database", names)}
+    user_variables = [(variable or "POSTGRES_PASSWORD").replace("PASSWORD", word) for word in ("USERNAME", "USER")]
+    user = key_from_environment("user", user_variables)
+    is_bitnami = any("BITNAMI" in name for name in settings) or "bitnami" in str(server.get("image"))
+    is_superuser = (
+        ("POSTGRES_USER" in settings | secrets and not is_bitnami)  # only the official image makes it a superuser
+        or user == {"user": "postgres"}
+        or pattern("postgres.superusers").fullmatch(variable)
+    )
+    # The application's database may have a publication. A superuser can use the database `postgres` instead.
+    database_variables = (
+        [] if is_superuser else list(filter(pattern("postgres.databases").fullmatch, settings | secrets))
+    )
+    fallback_secret = "" if is_passwordless else None
+    return {"secret": secret or fallback_secret, **user, **key_from_environment("database", database_variables)}
 
 
-def _of_operator(one: DeclaredWorkload) -> dict[str, str]:
-    """A Secret that is named after the database's cluster, and that only applications use."""
-    clusters = [value for key, value in one.labels.items() if pattern("any.release_labels").fullmatch(key)]
-    for words in hint("postgres.secrets"):
-        for name, keys in one.around.secret_keys.items():
-            if (
-                "password" in keys
-                and re.fullmatch(words, name)
-                and name.startswith(tuple(f"{its}-" for its in clusters))
-            ):
-                user = next(({"user_from": f"{name}/{key}"} for key in ("user", "username") if key in keys), None)
+def _find_operator_account(workload: DeclaredWorkload) -> dict[str, str]:
+    """Return the profile's `account` from a Secret that an operator created for applications, or an empty dict.
+
+    The server's pod does not refer to that Secret, so it is found by its name, which starts with the cluster's.
+    """
+    prefixes = tuple(
+        f"{value}-" for key, value in workload.labels.items() if pattern("any.release_labels").fullmatch(key)
+    )
+    for name_pattern in hint("postgres.secrets"):
+        for name, keys in workload.around.secret_keys.items():
+            if "password" in keys and re.fullmatch(name_pattern, name) and name.startswith(prefixes):
+                user_key = next((key for key in ("user", "username") if key in keys), None)
+                user = {"user_from": f"{name}/{user_key}"} if user_key else {"user": "postgres"}
                 database = {"database_from": f"{name}/dbname"} if "dbname" in keys else {"database": "postgres"}
-                return {"secret": f"{name}/password", **(user or {"user": "postgres"}), **database}
+                return {"secret": f"{name}/password", **user, **database}
     return {}

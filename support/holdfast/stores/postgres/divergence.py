@@ -11,21 +11,21 @@ from holdfast.faults.processes import ExecFault, Place
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 
-_COMMAND_S = 10.0  # seconds; the server answers over its own socket in milliseconds
+_COMMAND_TIMEOUT_S = 10.0  # the server responds on its Unix socket in milliseconds
 _CLIENT = "rows-of-its-own"
-# Commits locally: the replica that it would wait for follows the new primary now.
-_LOCAL = "PGOPTIONS=-c synchronous_commit=local"
+# Commit locally, because the replica that the server would wait for now follows the new primary.
+_LOCAL_COMMIT = "PGOPTIONS=-c synchronous_commit=local"
 _INSERT = f"""
 INSERT INTO :table (ledger_id, client, seq, payload, checksum)
 SELECT :'ledger', '{_CLIENT}', number, 'a way of its own', '' FROM generate_series(1, :number) AS number;
 """  # noqa: S608 (a constant of this file)
 _COUNT = "SELECT count(*) FROM :table WHERE ledger_id = :'ledger';\n"
-_FOLLOWS = "SELECT pg_is_in_recovery();\n"
+_IN_RECOVERY = "SELECT pg_is_in_recovery();\n"
 
 
 @dataclass(slots=True)
 class DatabaseDiverged(ExecFault, NothingToRevert):
-    """Rows committed locally on a member over its Unix socket; rewinding that member removes them."""
+    """A fault that commits rows only on a former primary, through its Unix socket. pg_rewind removes them."""
 
     place: Place
     database: str
@@ -33,37 +33,42 @@ class DatabaseDiverged(ExecFault, NothingToRevert):
     ledger: str
     rows: int
     kind: str = field(default="database-diverged", init=False)
-    why: str = field(default="the rows go when the member is rewound", init=False)
+    why: str = field(default="pg_rewind removes the rows", init=False)
 
     @property
     def target(self) -> str:
         return f"{self.rows} rows in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        if self._ask(cluster, _FOLLOWS) != "f":
-            raise FaultFailed(f"{self.place} follows already: it cannot diverge")
-        return "takes itself for the leader"
+        """Raise FaultFailed if the member is already a replica. Otherwise return a description of its state."""
+        if self._run_psql(cluster, _IN_RECOVERY) != "f":
+            raise FaultFailed(f"{self.place} is already a replica, so no diverging rows can be written to it")
+        return "still acts as the primary"
 
     def inject(self, cluster: Cluster) -> None:
-        self._ask(cluster, _INSERT)
+        self._run_psql(cluster, _INSERT)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        reason = f"{self.place} must have rows of its own"
-        seen(lambda _: self._ask(cluster, _COUNT), equal_to(str(self.rows)), within, reason)
-        return f"{self.place} has {self.rows} rows of its own"
+        """Wait until the member has the inserted rows, and return a message that says so."""
+        reason = f"{self.place} must have the diverging rows"
+        seen(lambda _: self._run_psql(cluster, _COUNT), equal_to(str(self.rows)), within, reason)
+        return f"{self.place} has {self.rows} diverging rows"
 
-    def _ask(self, cluster: Cluster, statement: str) -> str:
+    def _run_psql(self, cluster: Cluster, statement: str) -> str:
+        """Run a statement with psql in the member's container, and return the output. Raise FaultFailed on
+        an error.
+        """
         options = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set=ON_ERROR_STOP=1"]
-        names = [f"--set=ledger={self.ledger}", f"--set=number={self.rows}", f"--set=table={self.table}"]
-        way = ["--host=/run/postgresql", "--username=postgres", f"--dbname={self.database}"]
-        answer = cluster.exec(
+        variables = [f"--set=ledger={self.ledger}", f"--set=number={self.rows}", f"--set=table={self.table}"]
+        connection = ["--host=/run/postgresql", "--username=postgres", f"--dbname={self.database}"]
+        result = cluster.exec(
             self.place.namespace,
             self.place.pod,
-            ["env", _LOCAL, "psql", *options, *names, *way, "--file=-"],
+            ["env", _LOCAL_COMMIT, "psql", *options, *variables, *connection, "--file=-"],
             container=self.place.container,
             stdin=statement.encode(),
-            within=_COMMAND_S,
+            within=_COMMAND_TIMEOUT_S,
         )
-        if answer.code:
-            raise FaultFailed(f"{self.place}: {answer.stderr.strip()}")
-        return answer.stdout.strip()
+        if result.code:
+            raise FaultFailed(f"{self.place}: {result.stderr.strip()}")
+        return result.stdout.strip()

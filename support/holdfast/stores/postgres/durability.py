@@ -1,4 +1,4 @@
-"""Reads the settings by which a PostgreSQL confirms a write that a crash or a failover can lose."""
+"""Reads the settings that let PostgreSQL confirm a write which a crash or a failover can then lose."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from holdfast.profiles.model import Account
 from holdfast.stores.postgres import authentication, rules
 from holdfast.stores.postgres.rules import Setting
 
-_ASK_S = 3.0  # seconds; catalogues answer in milliseconds
+_QUERY_TIMEOUT_S = 3.0  # catalog queries take milliseconds
 _COMMIT = "synchronous_commit"
-# Every setting that is in force for some role that may log in to some database; one of a higher rank overrides it.
-# The server's value is NULL where this session has one of its own, which hides it.
-# Two are a provider's own business: RDS gives its role `local`, and Neon has WAL on its safekeepers instead of fsync.
+# Every value that is in effect for at least one login role and database. A higher rank overrides a lower one.
+# The server-wide value is NULL if this session overrides it, because pg_settings then hides it.
+# Two cases are ignored: RDS sets `local` for its admin role, and Neon relies on its safekeepers instead of fsync.
 _SETTINGS = """
 WITH said AS (
   SELECT 0::oid AS db, 0::oid AS role, -1 AS rank,
@@ -45,18 +45,18 @@ _DATABASES = "SELECT datname FROM pg_database WHERE datallowconn AND has_databas
 _UNLOGGED = """
 SELECT oid::regclass::text AS name FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r' ORDER BY 1
 """
-# The server's own value, for a superuser: its command line overrides its files.
+# The server-wide value, which only a superuser can read this way. The command line overrides the files.
 _CONFIGURED = """
 SELECT pg_read_file('postmaster.opts') AS options, coalesce(
   (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit' ORDER BY seqno DESC LIMIT 1), 'on'
 ) AS value
 """
-# Asked first: a denied query is an ERROR in the server's log, which may page its team.
+# Checked first, because a denied query logs an ERROR on the server, which may page its team.
 _MAY_READ_FILES = """
 SELECT has_table_privilege('pg_file_settings', 'SELECT')
   AND has_function_privilege('pg_show_all_file_settings()', 'EXECUTE')
 """
-# The same two as a restart would read them, for a superuser.
+# The values of fsync and synchronous_commit that a restart would read. This needs a superuser.
 _IN_FILES = """
 SELECT s.name,
   (SELECT lower(f.setting) FROM pg_file_settings f WHERE lower(f.name) = s.name ORDER BY seqno DESC LIMIT 1) AS value
@@ -70,7 +70,7 @@ _OPTION = re.compile(r"synchronous[_-]commit=(\w+)")
 
 
 class Server(Protocol):
-    """A pod, or the address of a server without one."""
+    """The name and address of a PostgreSQL server, which is a pod or an external host."""
 
     @property
     def name(self) -> str: ...
@@ -80,7 +80,7 @@ class Server(Protocol):
 
 
 def risks_of(
-    sql_in: Callable[[str], SqlClient],
+    client_for: Callable[[str], SqlClient],
     leader: Server,
     replicas: Sequence[Server],
     declared: Sequence[Finding] = (),
@@ -88,14 +88,14 @@ def risks_of(
     replicated: bool,
     promise: str = "",
 ) -> tuple[list[Finding], bool]:
-    """Return the findings of the servers' settings and tables, and whether a setting is hidden.
+    """Return findings about settings and tables that can lose writes, and whether a setting could not be seen.
 
-    `sql_in` returns the client for a database, or for the usual one if the name is empty. `declared` has the findings
-    about configuration files in the manifests, which count if the account may not read the files.
+    `client_for` returns the client for a database, or for the default one if the name is empty. `declared` has the
+    findings about configuration files in the manifests, which are used if the account may not read the files.
     """
     default_promise = "PG-104" if replicated else "PG-111"
     promises = (promise or default_promise,)
-    sql = sql_in("")
+    sql = client_for("")
     databases = databases_of(sql, leader.ip)
     settings: list[Setting] = []
     after_restart: list[Finding] = []
@@ -103,7 +103,7 @@ def risks_of(
         server = "the server" if pod is leader else f"the server {pod.name}, a replica"
         for setting in read_settings(sql, pod.ip, server):
             is_hidden = setting.value is None
-            settings.append(revealed(setting, sql, pod.ip, map(sql_in, databases)) if is_hidden else setting)
+            settings.append(revealed(setting, sql, pod.ip, map(client_for, databases)) if is_hidden else setting)
         in_files = _read_file_settings(sql, pod.ip, server)
         if in_files is None:
             after_restart.extend(declared)
@@ -112,73 +112,83 @@ def risks_of(
     live = list(rules.detect_early_commits(settings, leader.name, promises, replicated=replicated))
     # Replicas repeat the settings of roles and databases.
     distinct = {finding.text: finding for finding in live or after_restart}
-    findings = [*distinct.values(), *unlogged(sql_in, leader.ip, databases, promises)]
+    findings = [*distinct.values(), *unlogged(client_for, leader.ip, databases, promises)]
     return findings, any(setting.value is None for setting in settings)
 
 
 def _read_file_settings(sql: SqlClient, host: str, server: str) -> list[Setting] | None:
     """Return the settings that a restart would read, or None if the account cannot see them."""
     try:
-        if not sql.value(host, _MAY_READ_FILES, within=_ASK_S):
+        if not sql.value(host, _MAY_READ_FILES, within=_QUERY_TIMEOUT_S):
             return None
-        rows = sql.ask(host, _IN_FILES, within=_ASK_S)
+        rows = sql.ask(host, _IN_FILES, within=_QUERY_TIMEOUT_S)
     except SqlError:
         return None
     return [Setting(row["name"], row["value"], server) for row in rows]
 
 
 def kept_hidden(store: str, account: Account) -> AccessDenied:
-    """The error for a server whose own synchronous_commit this account cannot see."""
-    seen = f"a synchronous_commit that is set for {account.user} or its database hides the server's"
-    return access_denied(store, seen, authentication.filled(UNHIDE, account))
+    """Return the error to raise when an override hides the server's `synchronous_commit` from this account."""
+    observation = f"the server's synchronous_commit is hidden by an override for {account.user} or its database"
+    return access_denied(store, observation, authentication.filled(UNHIDE, account))
 
 
 def read_settings(sql: SqlClient, host: str, server: str = "the server") -> list[Setting]:
-    """Those of one member, for all its databases and roles. Raises SqlError."""
-    rows = sql.ask(host, _SETTINGS, within=_ASK_S)
-    return [
-        Setting(row["name"], row["value"], *((server,) if row["server"] else (_scope(row), _holder(row))))
-        for row in rows
-    ]
+    """Return a server's `fsync`, and each server, database or role value of `synchronous_commit` other than `on`.
+
+    `server` names the server in messages. Raise SqlError if the query fails.
+    """
+    settings = []
+    for row in sql.ask(host, _SETTINGS, within=_QUERY_TIMEOUT_S):
+        if row["server"]:
+            settings.append(Setting(row["name"], row["value"], server))
+        else:
+            settings.append(Setting(row["name"], row["value"], _describe_scope(row), _alter_target(row)))
+    return settings
 
 
-def _holder(row: Row) -> str:
+def _alter_target(row: Row) -> str:
+    """Return the target of the ALTER statement that changes this row's setting, such as `ROLE "app"`."""
     role, database = ('"' + str(row[key]).replace('"', '""') + '"' for key in ("role", "db"))
     if row["role"]:
         return f"ROLE {role}" + (f" IN DATABASE {database}" if row["db"] else "")
     return f"DATABASE {database}" if row["db"] else "ROLE ALL"
 
 
-def _scope(row: Row) -> str:
+def _describe_scope(row: Row) -> str:
+    """Describe the role or database to which this row's setting applies."""
     if row["role"]:
         return f"the role {row['role']}" + (f" in the database {row['db']}" if row["db"] else "")
     return f"the database {row['db']}" if row["db"] else "every role"
 
 
 def databases_of(sql: SqlClient, host: str) -> list[str]:
-    """Those that the account may open. Raises SqlError."""
-    return [str(row["datname"]) for row in sql.ask(host, _DATABASES, within=_ASK_S)]
+    """Return the databases that the account may connect to. Raise SqlError if the query fails."""
+    return [str(row["datname"]) for row in sql.ask(host, _DATABASES, within=_QUERY_TIMEOUT_S)]
 
 
-def revealed(hidden: Setting, sql: SqlClient, host: str, elsewhere: Iterable[SqlClient]) -> Setting:
-    """The server's own value, from a session in another database or from its configuration, if either shows it."""
-    for other in elsewhere:
+def revealed(hidden: Setting, sql: SqlClient, host: str, other_clients: Iterable[SqlClient]) -> Setting:
+    """Find the server-wide `synchronous_commit` that an override hides, or return `hidden` if that is impossible.
+
+    Try sessions in other databases first, and then the server's configuration files and command line.
+    """
+    for client in other_clients:
         with contextlib.suppress(SqlError):
-            found = [one for one in read_settings(other, host, hidden.scope) if one.name == _COMMIT]
-            value = next((one.value for one in found if one.scope == hidden.scope), "on")
+            settings = [setting for setting in read_settings(client, host, hidden.scope) if setting.name == _COMMIT]
+            value = next((setting.value for setting in settings if setting.scope == hidden.scope), "on")
             if value is not None:
                 return Setting(_COMMIT, value, hidden.scope)
     with contextlib.suppress(SqlError):
-        (row,) = sql.ask(host, _CONFIGURED, within=_ASK_S)
+        (row,) = sql.ask(host, _CONFIGURED, within=_QUERY_TIMEOUT_S)
         return Setting(_COMMIT, [row["value"], *_OPTION.findall(row["options"])][-1].lower(), hidden.scope)
     return hidden
 
 
 def unlogged(
-    sql_in: Callable[[str], SqlClient], host: str, databases: Sequence[str], promises: PromiseIds = ()
+    client_for: Callable[[str], SqlClient], host: str, databases: Sequence[str], promises: PromiseIds = ()
 ) -> Iterator[Finding]:
-    """Look for unlogged tables. A database that pg_hba.conf closes is skipped."""
+    """Yield a finding for each database with unlogged tables. Skip databases that pg_hba.conf denies access to."""
     for database in databases:
         with contextlib.suppress(SqlError):
-            rows = sql_in(database).ask(host, _UNLOGGED, within=_ASK_S)
+            rows = client_for(database).ask(host, _UNLOGGED, within=_QUERY_TIMEOUT_S)
             yield from rules.detect_unlogged_tables(database, [str(row["name"]) for row in rows], promises)

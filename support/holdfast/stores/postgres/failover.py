@@ -62,7 +62,7 @@ class PostgresFailover(Failover):
         return self.settings.takeover()
 
     def lost_with(self, node: str) -> list[str]:
-        """Return why no replica may take over when this node is lost. Only a synchronous one may."""
+        """Return a message if all synchronous replicas were on this node, because no other replica may be promoted."""
         return self.before.lost_with(node)
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
@@ -77,7 +77,7 @@ class PostgresFailover(Failover):
         self.world.eventually(partial(read_change, self), leadership.is_led_by_another(), within, reason)
 
     def blame(self, limit: float) -> list[str]:
-        """Return the settings that make the downtime exceed `limit`. Name the leader lease where it decides."""
+        """Return the settings that make the downtime exceed `limit`, including the leader lease if it is relevant."""
         if self.bar.title in budgets.BY_LEASE:
             return [*self.causes, *self.too_slow(self.settings.blame(limit))]
         return Failover.blame(self, limit)
@@ -90,7 +90,7 @@ class PostgresFailover(Failover):
         return Failover.too_slow(self, causes)
 
     def synchrony(self) -> list[str]:
-        """Blame and return a finding if the database fails over without a synchronous replica."""
+        """Record and return a finding if the database has a failover manager but no synchronous replica."""
         is_synchronous = self.settings.synchronous_mode or synchronous_in(self.before.replication)
         if is_synchronous or not self.store.entry.failover:
             return []
@@ -101,7 +101,10 @@ class PostgresFailover(Failover):
         return [*self.causes, *self.synchrony()]
 
     def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
-        """Return the direct writes if only they were late. An application can hide that new connections fail."""
+        """Return the measurement of holdfast's direct writes if they exceeded `limit` while all endpoints kept it.
+
+        An application with a connection pool can hide that new connections fail. `ways` are the endpoints' results.
+        """
         if not self.traffic.writes_directly or not all(endpoint.verdict.kept for endpoint in ways):
             return ()
         direct = self.way(DIRECT, limit)
@@ -119,7 +122,7 @@ class PostgresFailover(Failover):
         if endpoint_delays := self.quicker_ways(seen, limit):
             return [*self.causes, *endpoint_delays]
         if self.bar.seconds < self.injection.fault.seconds <= direct.lower:
-            causes.append("no write was confirmed as long as the failure lasted")
+            causes.append("no write was confirmed for the whole duration of the fault")
         if seen.probe not in self.ways and late_although_writable(application, direct, limit):
             database_back = direct.worst.back if direct.worst else self.fault
             application_back = application.worst.back if application.worst else self.fault
@@ -135,37 +138,37 @@ class PostgresFailover(Failover):
     def figures(self, limit: float) -> Sequence[Figure]:
         """Return the report's rows about the primary before and after the fault, and about the settings."""
         del limit
-        led_before = ("led before", f"{self.leader.name} on timeline {self.before.timeline}")
+        primary_before = ("primary before", f"{self.leader.name} on timeline {self.before.timeline}")
         if not self.traffic.writes_directly:
-            return [led_before, *self.settings.lines()]
+            return [primary_before, *self.settings.lines()]
         direct = self.measure(DIRECT).bounds
         leader, timeline = self.led_after()
         return [
             ("direct writes interrupted", str(direct)),
-            led_before,
-            ("led after", f"{leader} on timeline {timeline}"),
+            primary_before,
+            ("primary after", f"{leader} on timeline {timeline}"),
             *self.settings.lines(),
         ]
 
 
-def late_although_writable(served: Downtime, direct: Downtime, limit: float) -> bool:
+def late_although_writable(application: Downtime, direct: Downtime, limit: float) -> bool:
     """Return whether the database took direct writes again while the application was still down."""
-    only_application_is_late = direct.upper <= limit < served.lower
-    only_application_stays_down = direct.recovered and not served.recovered
+    only_application_is_late = direct.upper <= limit < application.lower
+    only_application_stays_down = direct.recovered and not application.recovered
     return only_application_is_late or only_application_stays_down
 
 
-def why_late(served: Sequence[Attempt]) -> str:
-    """Describe what the application's pods did while the database already took writes."""
-    working_pods = {attempt.instance for attempt in served if attempt.ok}
-    failures = [attempt for attempt in served if not attempt.ok]
+def why_late(attempts: Sequence[Attempt]) -> str:
+    """Return a message about the application's requests that failed after the database accepted writes again."""
+    working_pods = {attempt.instance for attempt in attempts if attempt.ok}
+    failures = [attempt for attempt in attempts if not attempt.ok]
     failing_pods = sorted({attempt.instance for attempt in failures if attempt.instance} - working_pods)
     if failing_pods:
-        return f"pods confirm no write although the leader does: {', '.join(failing_pods)}"
+        return f"some application pods confirm no write although the leader does: {', '.join(failing_pods)}"
     if working_pods:
-        share = f"{len(failures)} of {len(served)}"
-        return f"pods confirm writes again, but {share} failed although the leader confirmed ours"
-    return "pods confirm no write although the leader does"
+        share = f"{len(failures)} of {len(attempts)}"
+        return f"the application writes again, but {share} requests failed although the leader accepted direct writes"
+    return "the application's pods confirm no write although the leader does"
 
 
 def changes(incident: PostgresFailover) -> Callable[[Deadline], Change]:

@@ -1,4 +1,4 @@
-"""The faults that only a PostgreSQL has."""
+"""The faults that are specific to PostgreSQL."""
 
 from __future__ import annotations
 
@@ -25,69 +25,71 @@ from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence
 
-_OWN_ROWS = 10  # that only a former primary has: more than one, so that none can be taken for a chance
+_DIVERGING_ROWS = 10  # rows written only to a former primary; more than one, to rule out a coincidence
 
 
 def freeze_supervisor(world: World, seconds: float) -> Failover:
-    """Freezes only the primary's manager: clients notice when its lease has expired, or later."""
+    """Freeze the primary's failover manager but not PostgreSQL. Clients notice only after its lease has expired."""
     if not world.installation.database.entry.manager_port:
         raise Unknown("no failover manager runs in the pods of the database")
     database = world.installation.database
     # With the node agent allowed, @needs.freezing lets the scenario run even where no signal can stop a process.
-    if database.system.profile.allow.node_agent and (
-        why := unstoppable(database.system.cluster, database.place(database.leading_pod()), database.processes[:1])
-    ):
-        raise Skipped(f"the node agent freezes whole containers only, and {why}")
+    if database.system.profile.allow.node_agent:
+        reason = unstoppable(database.system.cluster, database.place(database.leading_pod()), database.processes[:1])
+        if reason:
+            raise Skipped(f"the node agent can freeze only whole containers, and {reason}")
     incident = cast(PostgresFailover, begin(world, DATABASE))
-    incident.shows_late, incident.missing = True, "lost after the supervisor froze"
+    incident.shows_late = True
+    incident.missing = "lost after the supervisor froze"
     place = world.installation.database.place(incident.leader)
     fault = ProcessesFrozen([place], incident.store.processes[:1], seconds)
     return incident.strike(fault, incident.settings.frozen_supervisor())
 
 
 def cut_application_off(world: World, seconds: float) -> Failover:
-    """Partitions every application pod from every database member; the members still reach each other.
+    """Partition every application pod from every database member. The members can still reach each other.
 
-    Without the node agent: by the NetworkPolicies that admit it, and its connections are ended.
+    Without the node agent, change the NetworkPolicies that admit the application, and terminate its connections.
     """
     incident, system = begin(world, DATABASE), world.installation
     application, database = system.the(Workload, system.application), system.database
     pods, members = application.ready_pods(), database.ready_pods()
     if not why_no_agent(system.cluster, system.profile):
-        dropped = disturbances.cut_off(database.name, seconds)(application, pods)
-        return incident.strike(dropped, incident.budget("takeover"))
+        partition = disturbances.cut_off(database.name, seconds)(application, pods)
+        return incident.strike(partition, incident.budget("takeover"))
     addresses = ", ".join(f"'{pod.ip}'" for pod in pods)
     query = f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE host(client_addr) IN ({addresses})"  # noqa: S608 (addresses from the cluster)
     psql = ["psql", "--no-psqlrc", "--host=/run/postgresql", "--username=postgres", f"--command={query}"]
     fault = PolicyPartition(
         places=[application.place(pod) for pod in pods],
-        who=_labels(application),
+        who=_selector_labels(application),
         ways=[ConnectionTarget(pod.name, pod.ip, database.entry.port, "sql") for pod in members],
-        to_whom=_labels(database),
+        to_whom=_selector_labels(database),
         severing=[ConnectionKill(database.place(pod), psql) for pod in members],
         seconds=seconds,
     )
-    return incident.strike(fault, incident.budget("takeover"))  # it explains no restart of the application
+    return incident.strike(fault, incident.budget("takeover"))  # this fault does not excuse an application restart
 
 
-def _labels(workload: Workload) -> dict[str, str]:
-    """The workload's selector as plain labels, for a NetworkPolicy."""
+def _selector_labels(workload: Workload) -> dict[str, str]:
+    """Return the workload's `matchLabels`, for a NetworkPolicy. Raise Unknown if it uses `matchExpressions`."""
     system, entry = workload.system, workload.entry
     selector = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)["spec"]["selector"]
     if selector.get("matchExpressions"):
-        raise Unknown(f"{entry.name} selects its pods by matchExpressions: no policy can cut off just them")
+        raise Unknown(f"holdfast cannot isolate {entry.name} with a NetworkPolicy: its selector uses matchExpressions")
     return dict(selector["matchLabels"])
 
 
 def diverge(world: World) -> Divergence:
-    """Once another member is primary, writes rows to the former one. Raises Broken when no member takes over."""
+    """Wait for a new primary, and then write rows to the former one. Raise Broken if no replica is promoted."""
     incident, database = Failover.of(world), postgres_of(world.installation)
     await_successor(incident)
-    ledger = f"hf:{world.installation.run}:own-way-{secrets.token_hex(3)}"  # six digits: no two scenarios meet
-    where = (database.place(incident.leader), database.account.database, database.table)
-    fault = DatabaseDiverged(*where, ledger, _OWN_ROWS)
+    ledger = f"hf:{world.installation.run}:own-way-{secrets.token_hex(3)}"  # the suffix keeps scenarios apart
+    fault = DatabaseDiverged(
+        database.place(incident.leader), database.account.database, database.table, ledger, _DIVERGING_ROWS
+    )
     injector(world).once(fault, [incident.leader], [incident.traffic.run], alongside=True)
-    return Divergence(incident.leader.name, ledger, _OWN_ROWS)
+    return Divergence(incident.leader.name, ledger, _DIVERGING_ROWS)
 
 
 _MANAGER_FROZEN = strike(freeze_supervisor).hitting(Hit(means.FREEZE_MANAGER, Whom.PRIMARY, store(DATABASE)))

@@ -37,13 +37,13 @@ def is_headless(members: DeclaredWorkload, service_name: str) -> bool:
     return service is not None and service["spec"].get("clusterIP") == "None"
 
 
-def require_write_endpoint(database: BaseStore, service: str, behind: ServiceBackends) -> None:
+def require_write_endpoint(database: BaseStore, service: str, backends: ServiceBackends) -> None:
     """Raise AccessDenied if the profile sends writes to a headless Service that only gives the members their names.
 
     That is a gap in the profile and no defect of the installation, so the result is inconclusive.
     """
-    labels = behind.endpoints["metadata"].get("labels") or {}
-    if behind.proxied or len(behind.addresses) < 2 or _HEADLESS_LABEL not in labels:
+    labels = backends.endpoints["metadata"].get("labels") or {}
+    if backends.proxied or len(backends.addresses) < 2 or _HEADLESS_LABEL not in labels:
         return
     draft = discovered(database.around, "postgres", database.entry)
     for endpoint in draft.ways if draft else ():
@@ -65,7 +65,7 @@ def require_write_endpoint(database: BaseStore, service: str, behind: ServiceBac
 
 def report_assumed_timeout(entry: WaysSection) -> None:
     """Note in the report which `connect_timeout` the writers use for a host list: the application's is not known."""
-    if any(way.is_host_list for way in entry.ways):
+    if any(endpoint.is_host_list for endpoint in entry.ways):
         attach_caveat(
             f"holdfast wrote through the host list with connect_timeout={HOST_TIMEOUT_S:g}. "
             "Set one in your applications too: without it, libpq keeps waiting for a host that hangs."

@@ -50,13 +50,13 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         """Start a further writer that connects straight to this member, and return the name of its probe."""
         if traffic.leading != DIRECT and DIRECT not in traffic.run.read().rates:
             raise Unknown(
-                'it writes beside holdfast\'s own writers: say "data is being saved in the database ..." first'
+                'this step needs holdfast\'s writers: put the step "data is being saved in the database ..." before it'
             )
         writer.write_beside(self.system, traffic, leader, keeps=True)
         return MINORITY
 
     def try_out(self) -> list[str]:
-        """Return what would hinder a run, in the members, the endpoints, the account or the restore drill."""
+        """Return the problems that would prevent a run, in the members, endpoints, account or restore drill."""
         self.demand_access()
         if problems := super().try_out():
             return problems
@@ -94,7 +94,7 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
     def await_rejoin(self, world: World, within: float) -> None:
         """Wait until every replica streams from one primary. Raise Broken after `within` seconds."""
         matcher = follow_one_leader(self.entry.least - 1)
-        world.eventually(self.view, matcher, within, "The former leader does not follow again")
+        world.eventually(self.view, matcher, within, "The former primary has not rejoined as a replica")
 
     def demand_complete(self, world: World, within: float) -> None:
         """Raise Broken unless the database is healthy in time. A diverged former primary must discard its rows."""

@@ -1,4 +1,4 @@
-"""Whether another member of a PostgreSQL took over, by confirmations and by the manager's history."""
+"""Checks that a PostgreSQL has a new primary, using confirmed writes and the failover manager's history."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 @dataclass(frozen=True, slots=True)
 class HistoryEntry:
-    """The database's own record of a change of leadership."""
+    """The failover manager's record of a change of primary."""
 
     found: bool
     reason: str = ""
@@ -21,10 +21,11 @@ class HistoryEntry:
         return f"{self.time}: {self.reason}, then {self.leader}" if self.found else "no entry"
 
     def lacks(self) -> list[str]:
+        """Return a message if the history entry is missing, or one for each of its empty fields."""
         if not self.found:
-            return ["the history of the database has no entry for the change"]
+            return ["the failover history has no entry for the change of primary"]
         missing = [name for name in ("reason", "time", "leader") if not getattr(self, name)]
-        return [f"the entry in the history of the database lacks its {name}" for name in missing]
+        return [f"the entry in the failover history has no {name}" for name in missing]
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,26 +33,32 @@ class Change:
     """The primary before and after an incident."""
 
     before: str
-    others: Sequence[str]  # that have confirmed on a later timeline
-    history: HistoryEntry | None  # None: its manager keeps no record that holdfast can read
-    causes: Sequence[str] = ()  # settings that keep others from taking over
-    leads: str = ""  # after a switchover, the present primary: a name, or "nobody"
-    steps: int = 1  # timelines between both, of a planned change: it must happen once
-    proof: str = ""  # what the supervisor said when it was asked
+    others: Sequence[str]  # the members that have confirmed writes on a later timeline
+    history: HistoryEntry | None  # None if the failover manager keeps no history that holdfast can read
+    causes: Sequence[str] = ()  # settings that prevent a promotion
+    leads: str = ""  # the primary after a switchover: a name, or "nobody"
+    steps: int = 1  # the number of promotions during a switchover, which must be 1
+    proof: str = ""  # the failover manager's response to the switchover request
 
     def __str__(self) -> str:
         return f"{self.before}, then {', '.join(self.others) or 'no other member'}; history: {self.history}"
 
 
 def is_led_by_another() -> ComplaintMatcher[Change]:
-    def complaints(seen: Change) -> list[str]:
-        if seen.leads == "nobody":
-            return [f"no primary; {seen.proof}"]
-        if seen.leads == seen.before:
-            return [f"{seen.before} still leads; {seen.proof}"]
-        if not seen.others:
-            return [*seen.causes, f"no other member took over from {seen.before}"]
-        many = [] if seen.steps == 1 else [f"leadership changed {seen.steps} times instead of once"]
-        return [*many, *(seen.history.lacks() if seen.history else ())]
+    """Return a matcher that requires a new primary, and a complete history entry if the manager keeps a history."""
 
-    return without_complaints("another leader, and an entry in the history with time, reason and name", complaints)
+    def complaints(change: Change) -> list[str]:
+        if change.leads == "nobody":
+            return [f"no primary; {change.proof}"]
+        if change.leads == change.before:
+            return [f"{change.before} is still the primary; {change.proof}"]
+        if not change.others:
+            return [*change.causes, f"no other member took over from {change.before}"]
+        problems = []
+        if change.steps != 1:
+            problems.append(f"the primary changed {change.steps} times instead of once")
+        if change.history:
+            problems.extend(change.history.lacks())
+        return problems
+
+    return without_complaints("a new primary, and a history entry with the time, the reason and its name", complaints)

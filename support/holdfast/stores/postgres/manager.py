@@ -1,4 +1,4 @@
-"""The seam for what fails a PostgreSQL over: a program beside each member, or an operator."""
+"""The plugin interface for PostgreSQL failover managers, which run in each member's pod or as an operator."""
 
 from __future__ import annotations
 
@@ -21,53 +21,73 @@ from holdfast.stores.postgres.settings import FailoverSettings
 
 
 class Manager(Protocol):
-    """What holdfast asks of the program that fails a PostgreSQL over. No answer may be cached.
+    """A client for a PostgreSQL failover manager, such as Patroni. It must not cache any result.
 
-    It may also have `renewal()`, a text that changes when the lease is renewed; `drops_slot(name)`, whether it drops
-    that replication slot when its member stays away; and `keeps_record = False`, if it has no leader record.
-    With `mode_name`, messages use that name for its switch for synchronous replication.
+    These members are optional:
+
+    - `renewal()` returns a string that changes whenever the leader lease is renewed.
+    - `drops_slot(name)` returns whether the manager drops that replication slot when its member stays down.
+    - `keeps_record = False` declares that the manager does not record which member is the primary.
+    - `mode_name` is the name of its synchronous replication setting, for messages.
     """
 
     repoints_replicas: bool  # whether it points replicas at a new primary; else they find it by reconnecting
 
     def leader(self, address: Json) -> str:
-        """The member in its leader record, or empty. `address`: the Endpoints of the write Service, just read."""
+        """Return the name of the primary that the manager has recorded, or an empty string.
+
+        `address` is the current Endpoints object of the write Service.
+        """
 
     def synchronous(self) -> str | None:
-        """The synchronous replicas in its record, comma-separated; None: it keeps no such record."""
+        """Return the comma-separated synchronous replicas, or None if the manager does not record them."""
 
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
-        """The primaries that a member reports, and its error if any; None: members do not know the primary by name."""
+        """Return the names of the primaries that a member reports, and an error message if the request failed.
+
+        The names are None if members do not know the name of the primary.
+        """
 
     def stopped(self) -> Collection[str]:
-        """The members whose PostgreSQL it knows not to be running."""
+        """Return the names of the members whose PostgreSQL server the manager reports as not running."""
 
     def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
-        """AccessDenied: if these errors of `named_by` mean that the suite is kept out. `pods` have answered SQL."""
+        """Raise AccessDenied if the errors mean that holdfast is blocked from the manager's API.
+
+        `errors` maps pod names to errors from `named_by`. `pods` are the members that have responded to SQL.
+        """
 
     def settings(self) -> Mapping[str, Any]:
-        """The live settings of the failover: `synchronous_mode`, `pause` and its own; empty when unreadable."""
+        """Return the live settings, including `synchronous_mode` and `pause`. They are empty if they cannot
+        be read.
+        """
 
     def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
-        """What these settings allow."""
+        """Return the timeouts from which the expected failover times are computed."""
 
     def history(self) -> list[list[Any]]:
-        """The recorded changes of leadership: timeline that ended, position, reason, time, new primary."""
+        """Return the recorded changes of primary, each as [old timeline, WAL position, reason, time, new primary]."""
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """A switchover to `candidate`, or to a member of its choice; `awaited`: the fault fails unless it happens."""
+        """Return a fault that requests a switchover to `candidate`, or to any replica if that is empty.
+
+        With `awaited`, the fault fails unless the switchover happens.
+        """
 
 
 @dataclass(frozen=True, slots=True)
 class ManagerKind:
-    """One manager. Its key in a profile is the name of its folder or entry point `holdfast.postgres_managers`."""
+    """Registers a failover manager.
+
+    Its key in a profile is the name of its folder, or of its entry point in `holdfast.postgres_managers`.
+    """
 
     section: type[ManagerSection]
-    open: Callable[[Store, Any], Manager]  # gets its section
-    # The entries that it manages, from the workloads that are a PostgreSQL, each with its server's container.
+    open: Callable[[Store, Any], Manager]  # creates the client from the database and the manager's profile section
+    # Drafts profile entries for the databases that it manages, given each PostgreSQL workload and its container.
     discover: Callable[[Namespace, Mapping[DeclaredWorkload, Json]], Iterable[Found]] = lambda *_: ()
     resources: Mapping[str, str] = field(default_factory=dict)  # see Kind
-    processes: Sequence[Processes] = ()  # of its own in the container of each member
+    processes: Sequence[Processes] = ()  # the manager's processes in each member's container
 
 
 MANAGERS = cast(Plugins[ManagerKind], sections.MANAGERS)

@@ -1,4 +1,4 @@
-"""What each member of a PostgreSQL says of itself, and what its primary says of them."""
+"""The SQL that reads a member's identity and role, and the primary's list of replicas."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from holdfast.clients.sql import Row
 from holdfast.scenario.platform.workloads import Pod
 
-# Tells one server from another, however a connection has got there.
+# The start time identifies a server, even through a proxy.
 STARTED = "extract(epoch FROM pg_postmaster_start_time())::text"
 # The comment and the volatile function make Pgpool send it to the primary.
 WHO = f"/*NO LOAD BALANCE*/ SELECT {STARTED} AS started, random() AS volatile"
@@ -27,14 +27,16 @@ FROM pg_stat_replication
 
 
 def by_pod(rows: Sequence[Row], replicas: Sequence[Pod]) -> list[Row]:
-    """The rows of pg_stat_replication under the names of their pods.
+    """Return the rows of pg_stat_replication, with each `name` replaced by the name of the replica's pod.
 
-    Replicas often share one application_name, and are then known by address. Behind a mesh they come from loopback.
+    Replicas often share one application_name, and are then matched by IP address. Behind a service mesh they connect
+    from loopback, and get the remaining pod names in order.
     """
-    names, at = {pod.name for pod in replicas}, {pod.ip: pod.name for pod in replicas}
-    found = [row["name"] if row["name"] in names else at.get(row.get("address", "")) for row in rows]
-    left = sorted(names.difference(found))
-    for place, row in enumerate(rows):
-        if found[place] is None and left and str(row.get("address")).startswith(("127.0.0.", "::")):
-            found[place] = left.pop(0)
-    return [{**row, "name": name or row["name"]} for row, name in zip(rows, found, strict=True)]
+    pod_names = {pod.name for pod in replicas}
+    name_by_ip = {pod.ip: pod.name for pod in replicas}
+    matched = [row["name"] if row["name"] in pod_names else name_by_ip.get(row.get("address", "")) for row in rows]
+    unmatched = sorted(pod_names.difference(matched))
+    for index, row in enumerate(rows):
+        if matched[index] is None and unmatched and str(row.get("address")).startswith(("127.0.0.", "::")):
+            matched[index] = unmatched.pop(0)
+    return [{**row, "name": name or row["name"]} for row, name in zip(rows, matched, strict=True)]

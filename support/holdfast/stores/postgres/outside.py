@@ -1,4 +1,4 @@
-"""A PostgreSQL outside the cluster, asked through its one address by an account without special privileges."""
+"""A PostgreSQL outside the cluster, which holdfast queries at a single address with an unprivileged account."""
 
 from __future__ import annotations
 
@@ -26,25 +26,25 @@ from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.table import TIMELINE
 from holdfast.verdicts.ledger import StoredRow
 
-# Behind a proxy every server may have the same address, so the moment of its start belongs to its name.
-_SERVER = """(coalesce(host(inet_server_addr()), 'the server') || ' (started '
+# Behind a proxy all servers may have the same address, so a server's name includes its start time.
+_SERVER_NAME_SQL = """(coalesce(host(inet_server_addr()), 'the server') || ' (started '
   || to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.MS') || ')')"""
 # The comment and the volatile function make Pgpool send it to the primary. A server may be read-only by a setting.
-_WHO = f"""/*NO LOAD BALANCE*/ SELECT {_SERVER} AS server, random() AS volatile,
+_IDENTITY_SQL = f"""/*NO LOAD BALANCE*/ SELECT {_SERVER_NAME_SQL} AS server, random() AS volatile,
   NOT pg_is_in_recovery() AND current_setting('transaction_read_only') = 'off' AS takes_writes,
   CASE WHEN NOT pg_is_in_recovery() THEN {{timeline}} END AS timeline"""
-# Aurora has no write-ahead log of that kind. Asked first: a failed query is an ERROR in the server's log.
-_TELLS_TIMELINE = """
+# Aurora does not support these WAL functions. Check first, because a failed query logs an ERROR on the server.
+_CAN_READ_TIMELINE = """
 SELECT to_regproc('aurora_version') IS NULL AND has_function_privilege('pg_current_wal_lsn()', 'EXECUTE')
   AND has_function_privilege('pg_walfile_name(pg_lsn)', 'EXECUTE')
 """
 _NO_TIMELINE = "''::text"
-_WAITS = "SELECT current_setting('synchronous_standby_names') <> ''"
+_IS_SYNCHRONOUS = "SELECT current_setting('synchronous_standby_names') <> ''"
 _IN_USE = "SELECT EXISTS (SELECT FROM holdfast.ledger WHERE at > now() - interval '30 seconds')"
-# Fails on a replica: after a failover the name may flip between two connections, and a replica lacks the last rows.
-_OF_PRIMARY = "(SELECT * FROM {} WHERE txid_current() > 0) AS own"
+# This fails on a replica, on purpose. After a failover, DNS may still return a replica, which lacks the last rows.
+_TABLE_ON_PRIMARY = "(SELECT * FROM {} WHERE txid_current() > 0) AS own"
 _NO_TABLE = ("42P01", "3F000")  # SQLSTATE undefined_table, invalid_schema_name
-_CONNECT_S = 2.0  # seconds for a lookup, TLS and a sign-in across a network
+_CONNECT_S = 2.0  # for DNS, the TLS handshake and the login across a network
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +54,7 @@ class _Address:
 
 
 class OutsidePostgres(AnyPostgres, OutsideStore, ReportsOtherRisks):
-    """One entry with `external`."""
+    """A PostgreSQL database whose profile entry has the key `external`, such as a managed cloud database."""
 
     entry: PostgresSection
     at_risk = MappingProxyType({Stops.PRIMARY: "PG-117"})
@@ -64,103 +64,133 @@ class OutsidePostgres(AnyPostgres, OutsideStore, ReportsOtherRisks):
         return self.address.host
 
     def demand_access(self) -> None:
+        """Query the database once, so that it raises if holdfast cannot connect or log in."""
         self.identity()
 
     def identify(self, within: float) -> Identity:
+        """Return which server responds at the address, whether it accepts writes, and its timeline."""
         try:
-            (row,) = self.own_sql.ask(self.leader_address, _WHO.format(timeline=self._timeline), within=within)
+            (row,) = self.own_sql.ask(
+                self.leader_address, _IDENTITY_SQL.format(timeline=self._timeline_sql), within=within
+            )
         except SqlError as error:
-            refused = authentication.turned_away(self.name, str(self.address), self.account, error)
-            raise refused or NoAnswer(error.error) from error
+            denied = authentication.turned_away(self.name, str(self.address), self.account, error)
+            raise denied or NoAnswer(error.error) from error
         return Identity(str(row["server"]), bool(row["takes_writes"]), str(row["timeline"] or ""))
 
     @cached_property
-    def _timeline(self) -> str:
-        return TIMELINE if self.own_sql.value(self.leader_address, _TELLS_TIMELINE, within=ASK_S) else _NO_TIMELINE
+    def _timeline_sql(self) -> str:
+        """The SQL expression for the server's timeline. It yields an empty string if the server cannot report one."""
+        return TIMELINE if self.own_sql.value(self.leader_address, _CAN_READ_TIMELINE, within=ASK_S) else _NO_TIMELINE
 
     def try_out(self) -> list[str]:
-        """Where test data is allowed, the account must be able to make its table."""
-        if (wrong := super().try_out()) or self.system.profile.allow.why_no_test_data(self.address.host):
-            return wrong
+        """Return the problems that would prevent a run.
+
+        If test data is allowed, also check that the account can create the test table, and that a restore can run.
+        """
+        if (problems := super().try_out()) or self.system.profile.allow.why_no_test_data(self.address.host):
+            return problems
         return all_obstacles(partial(self.own_table.demand_right, self.name, self.account)) or drill.obstacles(self)
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """Of the server at the address. How its provider copies it, as by mirrored disks, SQL does not tell."""
+        """Return the primary's settings and tables that can lose confirmed writes.
+
+        SQL does not show any replication that the provider does at another level, such as mirrored disks.
+        """
         del deadline
         if not self.identity().primary:
-            raise Unknown(f"{self.address} leads to no primary, so the settings of that are not known")
-        waits = bool(self.sql.value(self.leader_address, _WAITS))
-        server, sql_in = _Address(str(self.address), self.leader_address), partial(self._sql_as, self._reader, 0)
-        found, hidden = durability.risks_of(sql_in, server, [], replicated=waits, promise="PG-117")
-        if hidden and not found:
+            raise Unknown(f"{self.address} does not route to a primary, so the primary's settings cannot be read")
+        is_synchronous = bool(self.sql.value(self.leader_address, _IS_SYNCHRONOUS))
+        server = _Address(str(self.address), self.leader_address)
+        client_for = partial(self._sql_as, self._reader, 0)
+        findings, has_hidden_setting = durability.risks_of(
+            client_for, server, [], replicated=is_synchronous, promise="PG-117"
+        )
+        if has_hidden_setting and not findings:
             raise durability.kept_hidden(self.name, self._reader)
-        return [*found]
+        return [*findings]
 
     def mended(self, findings: Sequence[Finding]) -> list[Finding]:
-        """A role's or a database's setting is changed by SQL; the server's, wherever its provider keeps them."""
-        text = "As its administrator, turn `synchronous_commit` on for these sessions:"
-        return [
-            one.changed_by([Change(text, f"{sql};", recipe="session-commit", installation="external postgres")])
-            if (sql := one.facts.get("sql"))
-            else one
-            for one in findings
-        ]
+        """Return the findings, with a SQL fix added to those about a setting of a role or a database.
+
+        Server-wide settings get none, because they must be changed through the provider.
+        """
+        text = "As the database administrator, turn `synchronous_commit` on for these sessions:"
+        result = []
+        for finding in findings:
+            if sql := finding.facts.get("sql"):
+                change = Change(text, f"{sql};", recipe="session-commit", installation="external postgres")
+                result.append(finding.changed_by([change]))
+            else:
+                result.append(finding)
+        return result
 
     def other_risks(self) -> Sequence[str]:
+        """Return the findings about replication slots and backups."""
         return [*slots.unbounded(self), *drill.risks(self)]
 
     def start_writers(self) -> Traffic:
         """Insert rows into holdfast's own table, each on a new connection."""
-        system, name, table = self.system, new_ledger(self.system), self.own_table
+        system, ledger_id, table = self.system, new_ledger(self.system), self.own_table
         if problems := self.unsettled(Deadline(ASK_S)):
             raise Unknown(f"{problems[0]}, so nothing was written")
-        self._refuse_other_run()
-        system.clean_up("remove the rows of the writers", partial(self._forget, name))
-        table.make(name, self._timeline)
+        self._require_no_other_run()
+        system.clean_up("remove the rows of the writers", partial(self._remove_rows, ledger_id))
+        table.make(ledger_id, self._timeline_sql)
         rate, seconds = (SLOW_RATE, self.slowly_for) if self.slowly_for else (self.rate, LONGEST_S)
-        probe = writer.direct_probe(system, DIRECT, self.leader_address, name, system.capped(rate))
-        probe = replace(probe, server=_SERVER, connect_s=_CONNECT_S)
-        run = system.observer.start(ProbePlan([probe], seconds, [*map(probe.asking, table.left(name))]))
+        probe = writer.direct_probe(system, DIRECT, self.leader_address, ledger_id, system.capped(rate))
+        probe = replace(probe, server=_SERVER_NAME_SQL, connect_s=_CONNECT_S)
+        run = system.observer.start(ProbePlan([probe], seconds, [*map(probe.asking, table.left(ledger_id))]))
         spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
-        return Writers(run, name, DIRECT, members=self, specification=spec)
+        return Writers(run, ledger_id, DIRECT, members=self, specification=spec)
 
-    def _refuse_other_run(self) -> None:
-        """A run in another cluster shares no lease with this one, and would take its table's removal for a loss."""
-        other = self.own_table.made_for()
-        if other and other.rpartition("-")[0] != self.system.run and self.own_sql.value(self.leader_address, _IN_USE):
+    def _require_no_other_run(self) -> None:
+        """Raise Refusal if another run has written to the test table in the last 30 seconds.
+
+        A run in another cluster shares no Lease with this one. If its table were dropped, it would report data loss.
+        """
+        ledger_id = self.own_table.made_for()
+        owner_run = ledger_id.rpartition("-")[0]
+        if ledger_id and owner_run != self.system.run and self.own_sql.value(self.leader_address, _IN_USE):
             raise unsafe_target(
-                f"Another run ({other.rpartition('-')[0]}) is writing to {self.table} at {self.address}.",
-                "Nothing was written. Wait for its end, or give each cluster a database of its own (`account`).",
+                f"Another run ({owner_run}) is writing to {self.table} at {self.address}.",
+                "Nothing was written. Wait for that run to end, or give each cluster a separate database (`account`).",
             )
 
-    def _forget(self, name: str) -> None:
+    def _remove_rows(self, ledger_id: str) -> None:
+        """Remove the test rows with this id. Raise Unknown if the address does not route to a primary."""
         if not self.identity().primary:  # on a replica that lacks the table, the removal would seem to succeed
             raise Unknown(
                 Explanation(
-                    f"{self.address} leads to no primary, so holdfast's rows are left in {self.table}",
-                    remedies=["When it does again, the next run or `holdfast uninstall` removes them."],
+                    f"{self.address} does not route to a primary, so holdfast's rows are left in {self.table}",
+                    remedies=["Once the primary is back, the next run or `holdfast uninstall` removes the rows."],
                 )
             )
-        self.own_table.forget(name)
+        self.own_table.forget(ledger_id)
 
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
-        """A successor that has not even the table has none of the rows."""
+        """Return the test rows that the primary has. There are none if a failover has lost the whole table."""
         if not self.identity().primary:  # a former primary has what its successor may lack
-            raise Unknown(f"{self.address} leads to no primary")
-        if (other := self.own_table.made_for()) and other != traffic.ledger:
+            raise Unknown(f"{self.address} does not route to a primary")
+        if (table_ledger := self.own_table.made_for()) and table_ledger != traffic.ledger:
             raise Unknown(f"another run has replaced {self.table} at {self.address}")
         try:
-            return ledger.own_rows(self.own_sql, self.leader_address, _OF_PRIMARY.format(self.table), traffic.ledger)
+            return ledger.own_rows(
+                self.own_sql, self.leader_address, _TABLE_ON_PRIMARY.format(self.table), traffic.ledger
+            )
         except SqlError as error:
             if error.sqlstate in _NO_TABLE:
                 return []
             raise
 
     def remove_own_data(self) -> str:
-        """Without consent to test data, a table there is that of another team's run."""
+        """Remove holdfast's test data, and describe what was removed.
+
+        Do nothing unless the profile allows test data, because any table would then belong to another team's run.
+        """
         if self.system.profile.allow.why_no_test_data(self.address.host):
             return ""
         if not self.identity().primary:
-            raise Unknown(f"{self.address} leads to no primary")
-        self._refuse_other_run()
+            raise Unknown(f"{self.address} does not route to a primary")
+        self._require_no_other_run()
         return self.own_table.remove_all()

@@ -1,4 +1,4 @@
-"""The PostgreSQL query, which runs in the observer's pod."""
+"""Runs single SQL statements from the observer's pod."""
 
 from __future__ import annotations
 
@@ -13,24 +13,25 @@ from holdfast.observer.agent.sql import Account, Connection, Late
 _CONNECT_SHARE = 0.5  # of a query's timeout that connecting may use
 
 
-async def sql(question: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """Runs one statement on a new connection."""
-    account, end = Account.of(question), time.monotonic() + within
+async def sql(request: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """Run one statement on a new connection. Return its `columns` and `rows`, or its `error` and `sqlstate`."""
+    account, deadline = Account.of(request), time.monotonic() + within
     try:
         connection = await Connection.open(account, within * _CONNECT_SHARE, within)
     except (psycopg.Error, OSError) as error:
-        return {"error": f"not connected: {' '.join(str(error).split()) or 'time is over'}", "sqlstate": _state(error)}
+        message = " ".join(str(error).split()) or "timed out"
+        return {"error": f"not connected: {message}", "sqlstate": _sqlstate_of(error)}
     try:
-        statement, params = str(question["statement"]), question.get("params", [])
-        columns, rows = await connection.ask(statement, params, end - time.monotonic())
+        statement, params = str(request["statement"]), request.get("params", [])
+        columns, rows = await connection.ask(statement, params, deadline - time.monotonic())
     except (psycopg.Error, Late) as error:
-        return {"error": str(error).strip(), "sqlstate": _state(error)}
+        return {"error": str(error).strip(), "sqlstate": _sqlstate_of(error)}
     finally:
         connection.close()
     return {"columns": columns, "rows": rows}
 
 
-def _state(error: Exception) -> str:
+def _sqlstate_of(error: Exception) -> str:
     return (error.sqlstate or "") if isinstance(error, psycopg.Error) else ""
 
 

@@ -1,4 +1,4 @@
-"""Checks of members that were away: rejoining, the synchronous replica meanwhile, and a diverged former primary."""
+"""Checks during and after a member's outage: the synchronous replica, rejoining, diverged rows and split brain."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast.stores.postgres.cluster import Postgres, postgres_of
 from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
 
 _COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
-_EVERY_S = 1.0  # seconds between two polls for a second primary
+_POLL_INTERVAL_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,34 +27,40 @@ class Synchrony:
     left: str
     record: str
     leader_says: str
-    frozen: bool  # whether the other one still stood still when this was seen
+    frozen: bool  # whether the other replica was still frozen when this was read
 
     def __str__(self) -> str:
-        return f"synchronous by record {self.record or 'nobody'}, by the leader {self.leader_says or 'nobody'}"
+        return (
+            f"the synchronous replica is {self.record or 'none'} according to the failover manager, "
+            f"and {self.leader_says or 'none'} according to the primary"
+        )
 
 
 def synchrony(incident: Failover, deadline: Deadline) -> Synchrony:
-    """Read while the replica is frozen. Raises Unknown when no replica was lost."""
+    """Read which replica is synchronous while another is frozen. Raise Unknown if the fault hit no replica."""
     if incident.remaining is None:
         raise Unknown("no replica was lost")
     view = postgres_of(incident.system).view(deadline)
-    says = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
-    ends = incident.traffic.run.to_suite_time(incident.in_effect) + incident.injection.fault.seconds
-    frozen = incident.injection in injector(incident.world).open and SYSTEM_CLOCK.now() < ends
-    return Synchrony(incident.remaining.name, view.sync_follower, ", ".join(says), frozen)
+    synchronous_names = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
+    fault_ends_at = incident.traffic.run.to_suite_time(incident.in_effect) + incident.injection.fault.seconds
+    frozen = incident.injection in injector(incident.world).open and SYSTEM_CLOCK.now() < fault_ends_at
+    return Synchrony(incident.remaining.name, view.sync_follower, ", ".join(synchronous_names), frozen)
 
 
 def is_taken_over() -> ComplaintMatcher[Synchrony]:
-    """Matches when the replica that is left is the synchronous one. Raises Unknown when the lost one may be back."""
+    """Return a matcher that requires the remaining replica to have become synchronous.
 
-    def complaints(seen: Synchrony) -> list[str]:
-        if not seen.frozen:
-            raise Unknown("the frozen replica was back before the synchronous one could be read")
-        if seen.record == seen.leader_says == seen.left:
+    It raises Unknown if the frozen replica may already have resumed.
+    """
+
+    def complaints(state: Synchrony) -> list[str]:
+        if not state.frozen:
+            raise Unknown("the frozen replica resumed before holdfast could read which replica was synchronous")
+        if state.record == state.leader_says == state.left:
             return []
-        return [f"{seen.left} is not the synchronous replica: {seen}"]
+        return [f"{state.left} is not the synchronous replica: {state}"]
 
-    return without_complaints("the replica that is left is the synchronous one", complaints)
+    return without_complaints("the remaining replica is synchronous", complaints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,110 +74,128 @@ class Divergence:
 
 @dataclass(frozen=True, slots=True)
 class RejoinState:
-    """All members at one moment, and where rows of the former primary's own are found."""
+    """A snapshot of the cluster, with how many of the former primary's diverged rows each member has."""
 
     view: ClusterView
     former: str
     follower_label: str
-    rows: Mapping[str, int | None]  # by member; None: it did not answer
+    rows: Mapping[str, int | None]  # by member name; None if the member did not respond
 
     @property
     def member(self) -> Member | None:
-        return next((one for one in self.view.members if one.name == self.former), None)
+        """The former primary's state, or None if its pod is missing."""
+        return next((member for member in self.view.members if member.name == self.former), None)
 
     def __str__(self) -> str:
-        left = ", ".join(f"{name} {number}" for name, number in self.rows.items() if number)
-        return f"{self.view}; rows of its own: {left or 'none'}"
+        counts = ", ".join(f"{name} {count}" for name, count in self.rows.items() if count)
+        return f"{self.view}; diverged rows: {counts or 'none'}"
 
 
 def look(world: World, deadline: Deadline) -> RejoinState:
+    """Read the cluster's state, and count the former primary's diverged rows on each member."""
     divergence, system = world.things.get(Divergence), world.installation
     view = postgres_of(system).view(deadline)
-    count, rows = _COUNT.format(table=postgres_of(system).table), dict[str, int | None]()
+    count_sql = _COUNT.format(table=postgres_of(system).table)
+    rows: dict[str, int | None] = {}
     for member in view.members:
         try:
-            rows[member.name] = int(system.sql.value(member.pod.ip, count, [divergence.ledger]))
+            rows[member.name] = int(system.sql.value(member.pod.ip, count_sql, [divergence.ledger]))
         except SqlError:
             rows[member.name] = None
     return RejoinState(view, divergence.former, postgres_of(system).roles[2], rows)
 
 
-def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
-    whole = agrees_on_one_leader(followers)
+def follows_again(replica_count: int) -> ComplaintMatcher[RejoinState]:
+    """Return a matcher that requires the former primary to be a healthy replica, with its diverged rows gone."""
+    healthy_cluster = agrees_on_one_leader(replica_count)
 
-    def complaints(seen: RejoinState) -> list[str]:
-        member = seen.member
+    def complaints(state: RejoinState) -> list[str]:
+        member = state.member
         if member is None:
-            return [f"{seen.former} is not there"]
-        found = _divergence(seen, member)
-        if member.label != seen.follower_label and any(one.label for one in seen.view.members):
-            found.append(f"{member.name} has the role {member.label or '(none)'} instead of {seen.follower_label}")
-        found += [text for text in whole.complaints(seen.view) if text not in found]
-        found += [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
-        return found + [f"it is unknown what {name} has stored" for name, count in seen.rows.items() if count is None]
+            return [f"the former primary {state.former} is missing"]
+        problems = _check_timeline_divergence(state, member)
+        if member.label != state.follower_label and any(other.label for other in state.view.members):
+            problems.append(f"{member.name} has the role {member.label or '(none)'} instead of {state.follower_label}")
+        problems += [text for text in healthy_cluster.complaints(state.view) if text not in problems]
+        problems += _describe_diverged_rows(state)
+        problems += [f"the rows on {name} could not be read" for name, count in state.rows.items() if count is None]
+        return problems
 
     return without_complaints(
-        f"the former leader among {followers} streaming replicas, one synchronous, without rows of its own", complaints
+        f"the former primary among {replica_count} streaming replicas, one synchronous, and no diverged rows",
+        complaints,
     )
 
 
-def _divergence(seen: RejoinState, member: Member) -> list[str]:
-    """The cause, when the former primary is up and cannot stream because its history is another one."""
-    if member is seen.view.leader or not seen.rows.get(member.name) or member.receiver == "streaming":
+def _describe_diverged_rows(state: RejoinState) -> list[str]:
+    """Return a message for each member that still has rows which were written only to the former primary."""
+    return [f"{name} still has {count} diverged rows" for name, count in state.rows.items() if count]
+
+
+def _check_timeline_divergence(state: RejoinState, member: Member) -> list[str]:
+    """Return a message if the former primary is running but cannot stream because its timeline has diverged."""
+    if member is state.view.leader or not state.rows.get(member.name) or member.receiver == "streaming":
         return []
-    where = f"{member.name} on {member.timeline or 'an unknown one'}, the leader on {seen.view.timeline}"
-    return [f"former leader cannot rejoin: timelines diverged ({where})"]
+    timelines = f"{member.name} on {member.timeline or 'an unknown one'}, the primary on {state.view.timeline}"
+    return [f"former leader cannot rejoin: timelines diverged ({timelines})"]
 
 
 def has_no_rows_of_its_own() -> ComplaintMatcher[RejoinState]:
-    """Matches when no member has what only the former primary had stored. Raises Unknown when one did not answer."""
+    """Return a matcher that requires the former primary's diverged rows to be gone from every member.
 
-    def complaints(seen: RejoinState) -> list[str]:
-        silent = [name for name, count in seen.rows.items() if count is None]
-        found = [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
-        if not found and (silent or not seen.rows):
-            raise Unknown(f"it is unknown what {', '.join(silent) or 'any member'} has stored")
-        return found
+    It raises Unknown if it finds none but a member did not respond.
+    """
 
-    return without_complaints("nothing that only the former leader had stored", complaints)
+    def complaints(state: RejoinState) -> list[str]:
+        unresponsive = [name for name, count in state.rows.items() if count is None]
+        problems = _describe_diverged_rows(state)
+        if not problems and (unresponsive or not state.rows):
+            raise Unknown(f"the rows on {', '.join(unresponsive) or 'the members'} could not be read")
+        return problems
+
+    return without_complaints("none of the rows that were written only to the former primary", complaints)
 
 
 def demand_return(world: World, within: float) -> None:
-    """Raises Broken unless the former primary follows in time after the end of the fault, without its own rows."""
+    """Wait for the fault to end. Raise Broken unless the former primary rejoins in time without its diverged rows."""
     world.incident.await_end()
     matcher = follows_again(world.installation.database.entry.least - 1)
-    reason = "The former leader has not come back as a follower"
+    reason = "The former primary has not rejoined as a replica"
     world.eventually(lambda deadline: look(world, deadline), matcher, within, reason)
 
 
 def has_one_leader(name: str) -> ComplaintMatcher[ClusterView]:
-    """Matches a view in which this member is the only primary. Raises Unknown when a member did not answer."""
+    """Return a matcher that requires `name` to be the only primary. It raises Unknown if a member did not respond."""
 
     def complaints(view: ClusterView) -> list[str]:
-        silent = [member.name for member in view.members if member.follows is None]
+        unresponsive = [member.name for member in view.members if member.follows is None]
         accepting = [member.name for member in view.members if member.follows is False]
         labelled = [member.name for member in view.members if member.label == view.leader_label]
-        found = _besides(name, accepting, "accepts writes")
+        problems = _check_only_primary(name, accepting, "accepts writes")
         if any(member.label for member in view.members):
-            found += _besides(name, labelled, "is labelled as leader")
+            problems += _check_only_primary(name, labelled, "has the primary's label")
         if view.record_leader != name:
-            found.append(f"the leader record names {view.record_leader or 'nobody'} instead of {name}")
-        if silent and not found:
-            raise Unknown(f"{', '.join(silent)} did not say whether it leads")
-        return found
+            problems.append(f"the leader record names {view.record_leader or 'nobody'} instead of {name}")
+        if unresponsive and not problems:
+            raise Unknown(f"the role of {', '.join(unresponsive)} could not be read")
+        return problems
 
-    return without_complaints(f"only {name} leads", complaints)
+    return without_complaints(f"{name} is the only primary", complaints)
 
 
-def _besides(name: str, names: Sequence[str], what: str) -> list[str]:
-    found = [f"{other} {what}, too" for other in names if other != name]
-    return found if name in names else [*found, f"{name} no longer {what}"]
+def _check_only_primary(primary: str, members: Sequence[str], trait: str) -> list[str]:
+    """Return messages unless `members`, which have a trait such as "accepts writes", are exactly the primary."""
+    problems = [f"{member} {trait}, too" for member in members if member != primary]
+    if primary not in members:
+        problems.append(f"{primary} no longer {trait}")
+    return problems
 
 
 def demand_no_second_leader(database: Postgres, seconds: float) -> None:
-    """Raises Broken when a second member acts as primary at any poll."""
+    """Poll the database for `seconds`, and raise Broken if a second member ever acts as the primary."""
     leader = database.view(Deadline(LOOK_S)).leader
     if leader is None:
-        raise Unknown("the database has no primary, so a second one cannot be told")
-    matcher, reason = has_one_leader(leader.name), "A second leader has appeared"
-    throughout(database.view, matcher, seconds, reason, every=_EVERY_S)
+        raise Unknown("the database has no primary, so holdfast cannot check for a second one")
+    throughout(
+        database.view, has_one_leader(leader.name), seconds, "A second primary has appeared", every=_POLL_INTERVAL_S
+    )

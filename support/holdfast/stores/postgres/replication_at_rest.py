@@ -1,4 +1,4 @@
-"""Checks of replicas without a fault: they have each write a moment later, and they are read-only."""
+"""Replica checks that need no fault: replicas receive each write promptly, and they are read-only."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from holdfast.scenario.world import World
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.verdicts.attempts import Attempt
 
-_READ_ONLY = "25006"  # the database's code for a write in a read-only transaction
-_NO_TABLE = "42P01"  # and for a table that it does not know
+_READ_ONLY = "25006"  # SQLSTATE read_only_sql_transaction
+_NO_TABLE = "42P01"  # SQLSTATE undefined_table
 _WRITE = "INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES (%s, 'refusal', 0, '', '')"
-_TEMPORARY = "CREATE TEMPORARY TABLE refusal ()"  # for when no traffic has made the suite's table
+_TEMPORARY = "CREATE TEMPORARY TABLE refusal ()"  # used if no writer has created the test table
 _NEWEST = "SELECT 1 AS found FROM {table} WHERE ledger_id = %s AND client = %s AND seq >= %s LIMIT 1"
 _DELAY = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 'recovery_min_apply_delay'"
 
 
 def finds(system: Installation, pod: Pod, query: str, *parameters: object) -> bool:
-    """A replica that lags far does not even have the table yet."""
+    """Return whether a query returns any row on this pod. A missing table, as on a lagging replica, counts as none."""
     try:
         return bool(system.sql.ask(pod.ip, query, list(parameters)))
     except SqlError as error:
@@ -40,49 +40,62 @@ class WriteAttempts:
 
 
 def try_to_write_to_followers(system: Installation) -> WriteAttempts:
-    """One write straight to each replica, under the suite's own account and in its own table."""
+    """Try one write to the test table directly on each replica, and return the results."""
     client: SqlClient = system.direct_sql
     ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=postgres_of(system).table)
 
-    def code_at(pod: Pod) -> str:
+    def try_write(pod: Pod) -> str:
+        """Try to write on a pod. Return the error's SQLSTATE, or an empty string if the write succeeded."""
         code = client.code(pod.ip, write, [ledger])
         return client.code(pod.ip, _TEMPORARY) if code == _NO_TABLE else code
 
-    answers = [(pod.name, code_at(pod)) for pod in postgres_of(system).followers()]
-    if not answers:
+    results = [(pod.name, try_write(pod)) for pod in postgres_of(system).followers()]
+    if not results:
         raise Unknown("there is no replica to write to")
-    return WriteAttempts(answers)
+    return WriteAttempts(results)
 
 
 def are_refused_as_read_only() -> ComplaintMatcher[WriteAttempts]:
-    def complaints(attempts: WriteAttempts) -> list[str]:
-        wrong = [(name, code) for name, code in attempts.answers if code != _READ_ONLY]
-        return [f"{name} {'accepted a write' if not code else f'refused with {code}'}" for name, code in wrong]
+    """Return a matcher that requires every replica to have rejected the write with a read-only error."""
 
-    return without_complaints("every replica refuses to be written to", complaints)
+    def complaints(attempts: WriteAttempts) -> list[str]:
+        problems = []
+        for name, code in attempts.answers:
+            if not code:
+                problems.append(f"{name} accepted a write")
+            elif code != _READ_ONLY:
+                problems.append(f"{name} rejected the write with SQLSTATE {code}, which is not the read-only error")
+        return problems
+
+    return without_complaints("every replica rejects writes", complaints)
 
 
 def behind(system: Installation, ledger: str, newest: Attempt) -> list[str]:
-    """The replicas that are missing or lack a confirmed write, with their apply delay if they have one."""
-    question, pods = _NEWEST.format(table=postgres_of(system).table), postgres_of(system).followers()
-    least = postgres_of(system).entry.least - 1
-    found = [] if len(pods) >= least else [f"{len(pods)} replicas instead of {least}"]
+    """Return a message if replicas are missing, and one for each replica that lacks the `newest` write."""
+    query, pods = _NEWEST.format(table=postgres_of(system).table), postgres_of(system).followers()
+    expected = postgres_of(system).entry.least - 1
+    problems = [] if len(pods) >= expected else [f"{len(pods)} replicas instead of {expected}"]
     for pod in pods:
-        if not finds(system, pod, question, ledger, newest.probe, newest.seq):
+        if not finds(system, pod, query, ledger, newest.probe, newest.seq):
             delay = float(system.sql.value(pod.ip, _DELAY))
-            found.append(f"{pod.name} is {delay:g} s behind, as it is set" if delay else f"{pod.name} is behind")
-    return found
+            if delay:
+                problems.append(f"{pod.name} is {delay:g} s behind, as it is set to be by recovery_min_apply_delay")
+            else:
+                problems.append(f"{pod.name} is behind the primary")
+    return problems
 
 
 def newest_write(world: World) -> Attempt:
-    """What was confirmed a moment ago, as soon as writes are confirmed one after the other."""
+    """Wait until writes succeed steadily, and return the latest confirmed one."""
     world.traffic.warm_up(world.suite.limits.warm_up)
-    return next(one for one in reversed(world.traffic.attempts(world.traffic.leading)) if one.ok)
+    return next(attempt for attempt in reversed(world.traffic.attempts(world.traffic.leading)) if attempt.ok)
 
 
 def demand_fresh_copies(world: World, limit: float) -> None:
-    """Raises Broken unless every replica has what was confirmed last `limit` seconds later."""
+    """Raise Broken unless the latest confirmed write reaches every replica within `limit` seconds."""
     system, newest = world.installation, newest_write(world)
-    everywhere: ComplaintMatcher[list[str]] = without_complaints("the newest write on every replica", lambda seen: seen)
-    reason = f"A copy of the database is more than {limit:g} s behind"
-    world.eventually(lambda _: behind(system, world.traffic.ledger, newest), everywhere, limit, reason)
+    matcher: ComplaintMatcher[list[str]] = without_complaints(
+        "the newest write on every replica", lambda problems: problems
+    )
+    reason = f"A replica of the database is more than {limit:g} s behind"
+    world.eventually(lambda _: behind(system, world.traffic.ledger, newest), matcher, limit, reason)

@@ -34,7 +34,7 @@ WITHOUT_FAILOVER = PromisesAtRisk(spare=(), readiness=("PG-111",), budget=(), ma
 PROXY_PROMISES = ("PG-102", "PG-108")
 TAKEOVER_S = 30.0  # what PG-103 promises
 NO_FAILOVER_FINDING = general.NO_FAILOVER.found(
-    "nothing fails it over: writes stop until its primary is back", ("PG-102", "PG-103")
+    "there is no automatic failover: writes stop until the primary is back", ("PG-102", "PG-103")
 )
 PAUSED_FINDING = general.PAUSED.found(
     "automatic failover is paused: no member takes over", ("PG-102", "PG-103", "PG-106")
@@ -46,8 +46,8 @@ PAUSED_FINDING = general.PAUSED.found(
 ASYNCHRONOUS = Rule(
     "postgres-async-replicas",
     summary="no replica is synchronous",
-    fix="Make a replica synchronous: in the settings of its failover manager, or, if that has none for it, by "
-    "`synchronous_standby_names`. Run two replicas or more: with one, writes may stop whenever it is away.",
+    fix="Turn on synchronous replication in the failover manager, or set `synchronous_standby_names` if the manager "
+    "has no such setting. Run at least two replicas: with one, writes may stop whenever it is down.",
     promises=("PG-104",),
     explains=("PG-104", "PG-108", "PG-113"),
     stops=Stops.PRIMARY,
@@ -59,7 +59,10 @@ ASYNCHRONOUS_FINDING = ASYNCHRONOUS.found("replicas are asynchronous: confirmed 
 
 
 def detect_weak_replication(postgresql: Mapping[str, Any], *, synchronous: bool) -> Iterator[Finding]:
-    """Check a failover manager's settings. `postgresql` is its section that has the server's `parameters`."""
+    """Yield a finding if replication is asynchronous, or if commits do not wait for the replica.
+
+    `postgresql` is the section of the failover manager's configuration that has the server's `parameters`.
+    """
     if not synchronous:
         yield ASYNCHRONOUS_FINDING
     elif confirms_early(postgresql):
@@ -76,8 +79,8 @@ EARLY_COMMIT = Rule(
 )
 UNSAFE_AT_START = Rule(
     "postgres-unsafe-at-start",
-    summary="its files or arguments turn `fsync` or `synchronous_commit` off, so a restart does too",
-    fix="Correct its configuration files: a restart reads them anew.",
+    summary="a configuration file or an argument turns `fsync` or `synchronous_commit` off at the next restart",
+    fix="Correct the server's configuration files, which it reads again at every restart.",
     stops=Stops.PRIMARY,
 )
 EARLY_COMMIT_FINDING = EARLY_COMMIT.found(
@@ -109,7 +112,7 @@ class Setting:
 def detect_early_commits(
     settings: Iterable[Setting], primary: str, promises: PromiseIds, *, replicated: bool
 ) -> Iterator[Finding]:
-    """Check the settings that are in effect in the running servers."""
+    """Yield a finding for each live setting that confirms a commit before it is safely on disk."""
     for setting in settings:
         if risk := setting.risk(replicated=replicated):
             statement = f"ALTER {setting.holder} SET synchronous_commit = on" if setting.holder else ""
@@ -117,21 +120,21 @@ def detect_early_commits(
 
 
 def detect_unsafe_files(settings: Iterable[Setting], promises: PromiseIds, *, replicated: bool) -> Iterator[Finding]:
-    """Check the settings that a running server reports from its configuration files."""
+    """Yield a finding for each value in the configuration files that could lose writes after the next restart."""
     for setting in settings:
         if risk := setting.risk(replicated=replicated):
             yield UNSAFE_AT_START.found(f"after a restart {risk}", promises)
 
 
 def detect_unsafe_manifests(workload: DeclaredWorkload, server: Json, promises: PromiseIds) -> Iterator[Finding]:
-    """Check the files that the server mounts, and its arguments, which override them."""
+    """Yield a finding if the container's mounted files or arguments turn off `fsync` or `synchronous_commit`."""
     sources = workload.sources(server)
     in_files = re.findall(rf"(?mi)^\s*{_DURABILITY_SETTING}", sources.files())
     in_arguments = re.findall(rf"(?:-c\s*|--){_DURABILITY_SETTING}", sources.command)
     settings = {name.lower().replace("-", "_"): value.lower() for name, value in in_files + in_arguments}
     for name, value in settings.items():
         if value in _OFF:
-            yield UNSAFE_AT_START.found(f"it starts with {name} {value}: a crash loses writes", promises)
+            yield UNSAFE_AT_START.found(f"the server starts with {name} {value}: a crash loses writes", promises)
 
 
 def confirms_early(server: Mapping[str, Any]) -> bool:
@@ -140,9 +143,12 @@ def confirms_early(server: Mapping[str, Any]) -> bool:
     return parameters.get("synchronous_commit") in (*_OFF, *_ONLY_ON_OWN_DISK) or parameters.get("fsync") in _OFF
 
 
-def _wait_for_disk(workload: DeclaredWorkload, server: Json, set_parameters: Setter, finding: Finding) -> list[Change]:
+def _fix_early_commit(
+    workload: DeclaredWorkload, server: Json, set_parameters: Setter, finding: Finding
+) -> list[Change]:
+    """Return the fix that makes commits wait for the disk, for a role, a database or the whole server."""
     if statement := finding.facts.get("sql"):
-        text = "Let these sessions wait for the disk, with `synchronous_commit` on. It holds for new connections."
+        text = "Turn `synchronous_commit` on, so that these sessions wait for the disk. It applies to new connections."
         return [Change(text, psql(workload, server, finding.facts["pod"], statement), recipe="session-commit")]
     text = "Set `fsync = on` and `synchronous_commit = on`: commits then wait for the disk."
     return [set_parameters(finding.rule, text, {"fsync": "on", "synchronous_commit": "on"})]
@@ -154,7 +160,7 @@ NO_VOLUME = Rule(
     "postgres-not-on-volume",
     summary="without failover, `PGDATA` is on no PersistentVolumeClaim; in a website's scenario, only if it is on no "
     "volume at all",
-    fix=f"{COPY_FIRST} Put `PGDATA` on one.",
+    fix=f"{COPY_FIRST} Put `PGDATA` on a PersistentVolumeClaim.",
     promises=("PG-111",),
     stops=Stops.PRIMARY,
     chart_values={
@@ -171,7 +177,7 @@ _LISTED_TABLES = 3
 
 
 def detect_missing_volume(store: BaseStore, primary: Pod) -> list[Finding]:
-    """Check whether a primary that nothing replaces keeps its data on a PersistentVolumeClaim."""
+    """Return a finding if the primary of a database without failover has no PersistentVolumeClaim for its data."""
     return [NO_VOLUME.found(problem) for problem in store.not_persistent([primary])]
 
 
@@ -214,19 +220,20 @@ UNBOUNDED_SLOT = Rule(
 
 
 def detect_unbounded_slots(slot_count: int, wal_limit: float) -> Iterator[Finding]:
-    """Check the live `max_slot_wal_keep_size`, which is negative for no limit."""
+    """Yield a finding if there are replication slots and `max_slot_wal_keep_size` is unlimited (negative)."""
     if slot_count and wal_limit < 0:
         yield UNBOUNDED_SLOT.found("a replication slot may keep WAL without limit")
 
 
 def _limit_slots(volume_size: str, set_parameters: Setter, finding: Finding) -> list[Change]:
+    """Return the fix that limits the WAL of replication slots to half of the volume, if its size is known."""
     if not volume_size:
         return []
     volume_mib = int(amount(volume_size)) // 2**20
     limit = f"{volume_mib // 2}MB"
     text = (
         f"Let a slot keep {limit} of WAL at most (`max_slot_wal_keep_size`), half of the volume. "
-        "A reader that lags further must begin anew."
+        "A replica or subscriber that lags further must be reinitialised."
     )
     return [set_parameters(finding.rule, text, {"max_slot_wal_keep_size": limit})]
 
@@ -235,7 +242,7 @@ def _limit_slots(volume_size: str, set_parameters: Setter, finding: Finding) -> 
 
 SLOW_REPLICA_DROP = Rule(
     "postgres-slow-replica-drop",
-    summary="commits wait 10 s or more for a silent synchronous replica",
+    summary="commits wait 10 s or more for an unresponsive synchronous replica",
     fix="Set `wal_sender_timeout` to 5 s.",
     promises=("PG-107",),
 )
@@ -243,15 +250,16 @@ _DROPPED_WITHIN_S = 10  # what PG-107 promises
 
 
 def detect_slow_replica_drop(timeout_s: float) -> Iterator[Finding]:
-    """Check the live `wal_sender_timeout` of a primary that waits for one particular replica. 0 means no timeout."""
+    """Yield a finding if `wal_sender_timeout` is off (0) or lets commits wait too long for a hung replica."""
     if not 0 < timeout_s < _DROPPED_WITHIN_S:
-        text = f"commits wait for a silent synchronous replica (wal_sender_timeout {timeout_s:g} s)"
+        text = f"commits wait for an unresponsive synchronous replica (wal_sender_timeout {timeout_s:g} s)"
         yield SLOW_REPLICA_DROP.found(text)
 
 
 def _drop_replica_sooner(set_parameters: Setter, finding: Finding) -> list[Change]:
+    """Return the fix that lowers `wal_sender_timeout` to 5 s."""
     text = (
-        "Let the primary drop a silent replica after 5 s (`wal_sender_timeout`): "
+        "Let the primary drop an unresponsive replica after 5 s (`wal_sender_timeout`): "
         "commits wait for a synchronous one until then."
     )
     return [set_parameters(finding.rule, text, {"wal_sender_timeout": "5s"})]
@@ -269,7 +277,7 @@ def fixes_for(workload: DeclaredWorkload, server: Json, setter: Setter | None = 
     setter = setter or partial(alter_system, workload, server)
     volume = volume or workload.volume(server).get("volume", {}).get("size", "")
     return {
-        EARLY_COMMIT: partial(_wait_for_disk, workload, server, setter),
+        EARLY_COMMIT: partial(_fix_early_commit, workload, server, setter),
         UNBOUNDED_SLOT: partial(_limit_slots, volume, setter),
         SLOW_REPLICA_DROP: partial(_drop_replica_sooner, setter),
     }

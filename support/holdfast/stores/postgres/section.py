@@ -1,4 +1,4 @@
-"""What a profile says of a PostgreSQL, and the managers that are installed."""
+"""The `postgres` section of a profile, and the registry of failover managers."""
 
 from __future__ import annotations
 
@@ -19,58 +19,59 @@ from holdfast.stores.postgres.restore.section import Restore
 
 
 class DatabaseAccount(Account):
-    """The account of the suite's own: it may read how the members follow each other, and write to a table."""
+    """holdfast's database account. It must be able to read the replication state and to write to a test table."""
 
     secret: Credential
-    """<secret>/<key> of the password, or env:<VARIABLE> of the server's container; "" if it wants none"""
+    """<secret>/<key> of the password, or env:<VARIABLE> of the server's container; "" if none is needed"""
     user_from: SecretKeyOrEmpty = ""
-    """<secret>/<key> of the user name, in the place of `user`"""
+    """<secret>/<key> of the user name, instead of `user`"""
     database_from: SecretKeyOrEmpty = ""
-    """<secret>/<key> of the database's name, in the place of `database`"""
+    """<secret>/<key> of the database's name, instead of `database`"""
     table_schema: str = Field("", pattern=r"^([a-z_][a-z0-9_]*)?$")
-    """a schema that has the table `ledger` already; empty: the suite makes one in `holdfast`, and removes it again"""
+    """a schema that already has the table `ledger`; empty: holdfast creates `holdfast.ledger`, and drops it later"""
 
 
 class Backup(Section):
     """The CronJob that backs a database up, and how old the latest backup may be."""
 
     cronjob: Name
-    """the CronJob that makes them"""
+    """the CronJob that makes the backups"""
     at_most_hours: float = Field(25, gt=0)
-    """how old the latest good one may be"""
+    """the maximum age of the latest successful backup"""
 
 
 class ManagerSection(Section):
-    """What a profile says of a failover manager."""
+    """The base class for a failover manager's section in a profile."""
 
-    hands_over: ClassVar[bool] = True  # whether holdfast can ask it for a switchover
-    recovers_from_outage: ClassVar[bool] = False  # whether it has been shown to, after all members were killed
+    hands_over: ClassVar[bool] = True  # whether holdfast can request a switchover
+    recovers_from_outage: ClassVar[bool] = False  # whether it is known to recover after all members are killed
 
     @property
     def roles(self) -> tuple[str, str, str]:
         """The pod label that holds the role, and its values on the primary and on a replica."""
-        raise TypeError(f"{type(self).__name__} must say how its pods are labelled")
+        raise TypeError(f"{type(self).__name__} must define `roles`, the role label of its pods")
 
     @property
     def api_port(self) -> int:
-        """The port of its API in each member's pod; 0 when it runs elsewhere."""
+        """The port of the manager's API in each member's pod, or 0 if the manager runs elsewhere."""
         return 0
 
     @property
     def operated(self) -> Operated | None:
-        """The custom resource that owns the pods, if it is an operator."""
+        """The custom resource that owns the pods, or None if the manager is not an operator."""
         return None
 
     def write_service(self, name: str) -> str:
+        """Return the default name of the Service that routes to the primary of the database `name`."""
         return name
 
     def rbac(self) -> Rules:
-        """The permissions that asking it needs."""
+        """Return the RBAC permissions that holdfast needs to work with this manager."""
         return {}
 
 
 class _SectionKind(Protocol):
-    """What a profile needs of a ManagerKind."""
+    """The part of `ManagerKind` that is needed to parse a profile."""
 
     section: type[ManagerSection]
 
@@ -80,7 +81,8 @@ MANAGERS: Plugins[_SectionKind] = Plugins(
 )
 
 
-def _manager_key(key: str) -> Any:
+def _manager_field(key: str) -> Any:
+    """Return the pydantic type and field for a failover manager's optional key in the profile."""
     section = Plugged.of(lambda: MANAGERS[key].section)
     return section | None, Field(None, description="its failover manager; without any, no failover is promised")
 
@@ -88,7 +90,7 @@ def _manager_key(key: str) -> Any:
 if TYPE_CHECKING:
     _Managed = WaysSection
 else:
-    _Managed = with_keys("Managed", WaysSection, {key: _manager_key(key) for key in MANAGERS})
+    _Managed = with_keys("Managed", WaysSection, {key: _manager_field(key) for key in MANAGERS})
 
 
 class PostgresSection(_Managed):
@@ -107,26 +109,30 @@ class PostgresSection(_Managed):
     followers: NameOrEmpty = ""
     """the Service that leads to the replicas"""
     account: DatabaseAccount
-    """the account that the suite uses there"""
+    """the account that holdfast uses"""
     tls: ClientTls | None = None
-    """demands TLS, with a client certificate if one is named; without it TLS is used where the server offers it"""
+    """requires TLS, with a client certificate if one is named; without it TLS is used where the server offers it"""
     backup: Backup | None = None
-    """what makes backups; without it none is promised"""
+    """the backup CronJob; without it, the age of backups is not checked"""
     restore: Restore | None = None
-    """how its backup is restored beside it; without it no restore drill runs"""
+    """how to restore the backup into a separate copy; without it no restore drill runs"""
     tables: dict[str, str] = {}
-    """table that must exist -> its parent table, whose rows its own refer to; empty: it has none"""
+    """each table that must exist -> the parent table that its foreign key refers to, or empty for none"""
 
-    _is_a_switch = field_validator("tls", mode="before")(switched)
+    _accept_boolean_tls = field_validator("tls", mode="before")(switched)
 
     @model_validator(mode="after")
-    def _can_be_restored(self) -> Self:
+    def _validate_restore_method(self) -> Self:
+        """Reject a restore method that needs the database's pods if the database is external."""
         if self.external and self.restore and not self.restore.way.outside:
-            raise ValueError(f"`restore.{self.restore.key}` needs the database's pods; outside, use `restore.manifest`")
+            raise ValueError(
+                f"`restore.{self.restore.key}` needs the database's pods; with `external`, use `restore.manifest`"
+            )
         return self
 
     @property
     def way_in(self) -> str:
+        """The name of the first Service, which is the default for writes; empty if there is none."""
         return next(iter(self.services), "")
 
     @property
@@ -142,26 +148,32 @@ class PostgresSection(_Managed):
 
     @property
     def manager(self) -> str:
-        """The key of its failover manager; empty when it has none."""
+        """The profile key of the failover manager, such as "patroni"; empty if there is none."""
         return next((key for key in MANAGERS if getattr(self, key)), "")
 
     @property
     def unproven_recovery(self) -> str:
-        """A fixed primary just restarts. Otherwise it depends on the failover manager."""
+        """A description of the failover manager if it is not known to recover after all members are killed, or "".
+
+        A database without failover always recovers, because its primary simply restarts.
+        """
         if self.failover is None or self.failover.recovers_from_outage:
             return ""
         return f"failover by {getattr(self.failover, 'name', self.manager)}"
 
     @property
     def failover(self) -> ManagerSection | None:
+        """The failover manager's section of the profile, or None if there is none."""
         return getattr(self, self.manager) if self.manager else None
 
     @property
     def switchover(self) -> bool:
+        """Whether holdfast can request a switchover."""
         return self.failover is not None and self.failover.hands_over
 
     @property
     def operated(self) -> Operated | None:
+        """The custom resource that owns the pods, or None if no operator runs the database."""
         return self.failover.operated if self.failover else None
 
     @property
@@ -170,17 +182,19 @@ class PostgresSection(_Managed):
 
     @property
     def services(self) -> Mapping[str, frozenset[int]]:
-        """The Services for writes and for reads; the first has its usual name unless the profile says another."""
+        """The ports of the write and read Services, by name. The write Service has a default name."""
         if not self.has_pods:
             return {}
-        usual = self.failover.write_service(self.name) if self.failover else self.name
-        writes = super().services
-        if not writes and not self.host_list:
-            writes = {usual: frozenset({self.port})}
-        return {**writes, **({self.followers: frozenset({self.port})} if self.followers else {})}
+        default_name = self.failover.write_service(self.name) if self.failover else self.name
+        services = dict(super().services)
+        if not services and not self.host_list:
+            services[default_name] = frozenset({self.port})
+        if self.followers:
+            services[self.followers] = frozenset({self.port})
+        return services
 
     def labels_behind(self, service: str) -> Mapping[str, str]:
-        """Replicas stand behind `followers`, the primary behind every other Service."""
+        """Return the role label that a Service's pods must have: replica for `followers`, and otherwise primary."""
         if self.failover is None:
             return {}
         if self.host_list and service != self.followers and self.way(service) not in self.ways:
@@ -189,13 +203,20 @@ class PostgresSection(_Managed):
         return {label: replica if service == self.followers else primary} if label else {}
 
     def workspace_files(self) -> Sequence[str]:
+        """Return the files in the workspace that the restore method reads."""
         return self.restore.way.workspace_files() if self.restore else ()
 
     def restored_in(self) -> Mapping[str, Sequence[str]]:
+        """Return the namespace for restored copies, mapped to the custom resource kinds that are created there."""
         return {self.restore.namespace: self.restore.way.kinds()} if self.restore else {}
 
     def rbac(self) -> list[Rules]:
-        """Its manager's, and reading the CronJob of its backups."""
-        backups: list[Rules] = [{"look": {"get": ["cronjobs"]}}] if self.backup else []
-        backups += [self.restore.way.rbac()] if self.restore else []
-        return [*backups, self.failover.rbac()] if self.failover else backups
+        """Return the RBAC permissions for the backup CronJob, the restore method and the failover manager."""
+        permissions: list[Rules] = []
+        if self.backup:
+            permissions.append({"look": {"get": ["cronjobs"]}})
+        if self.restore:
+            permissions.append(self.restore.way.rbac())
+        if self.failover:
+            permissions.append(self.failover.rbac())
+        return permissions

@@ -1,4 +1,4 @@
-"""How fast a PostgreSQL may be failed over: the settings that decide it, and what they allow."""
+"""The settings that determine how long a PostgreSQL failover takes."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 
 Figure = tuple[str, str]  # name and value
 MODE = "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`
-MODE_CALLED = "mode_called"  # what the manager's users know that setting as, if it has another name there
+MODE_CALLED = "mode_called"  # the manager's own name for that setting, if it differs
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 
 PAUSED = "no member may take over: the failover is paused"
@@ -20,7 +20,7 @@ PAUSED = "no member may take over: the failover is paused"
 
 @dataclass(frozen=True, slots=True)
 class FailoverSettings:
-    """Settings of the database's failover as they are now, and what they allow."""
+    """A database's live failover settings, from which the expected recovery times are computed."""
 
     ttl: float
     loop_wait: float
@@ -31,26 +31,27 @@ class FailoverSettings:
 
     @property
     def lease(self) -> float:
-        """Seconds for which a silent primary keeps its role."""
+        """The seconds for which an unresponsive primary keeps its role."""
         return max(_SMALLEST_TTL, self.ttl)
 
     def takeover(self) -> RecoveryBudget:
-        """Another member is promoted and the application writes to it."""
+        """Return the expected time until a replica is promoted and the application writes to it."""
         return budgets.takeover(self.lease, self.loop_wait)
 
     def restart(self) -> RecoveryBudget:
+        """Return the expected recovery time when the primary is killed and restarts."""
         return budgets.restart_in_place(self.loop_wait)
 
     def frozen_supervisor(self) -> RecoveryBudget:
-        """The supervisor is frozen, its database is not."""
+        """Return the expected recovery time when the failover manager freezes while PostgreSQL keeps running."""
         return budgets.frozen_supervisor(self.deadline, self.pool_wait)
 
     def lost_node(self) -> RecoveryBudget:
-        """The primary's node is gone."""
+        """Return the expected recovery time when the primary's node is lost."""
         return budgets.node_lost(self.lease, self.loop_wait)
 
     def blame(self, limit: float) -> list[str]:
-        """The setting that makes takeover slower than promised, or impossible, if there is one."""
+        """Return a message if failover is paused, or if the lease makes it take more than `limit` seconds."""
         if self.paused:
             return [PAUSED]
         if self.takeover().seconds <= limit:
@@ -58,7 +59,7 @@ class FailoverSettings:
         return [f"lease of {self.lease:g} s makes takeover slower than {limit:g} s"]
 
     def lines(self) -> list[Figure]:
-        """Name and value of each setting, for the report."""
+        """Return the name and value of each setting, for the report."""
         clients = {"deadline of a request": self.deadline, "wait for a connection": self.pool_wait}
         return [
             ("ttl", f"{self.ttl:g} s"),
@@ -70,34 +71,37 @@ class FailoverSettings:
 
 @dataclass(frozen=True, slots=True)
 class UnknownTiming(FailoverSettings):
-    """The settings of a manager where none that can be read says how long a failover takes."""
+    """Failover settings for a manager whose timeouts holdfast cannot read."""
 
     def takeover(self) -> RecoveryBudget:
+        """Return a placeholder, because the failover time cannot be computed."""
         return NOT_DERIVED
 
     restart = lost_node = takeover
 
     def blame(self, limit: float) -> list[str]:
+        """Return an empty list, because no known setting can explain a slow failover."""
         del limit
         return []
 
     def lines(self) -> list[Figure]:
+        """Return the report's row on whether replication is synchronous."""
         return [("synchronous replication", "on" if self.synchronous_mode else "off")]
 
 
-def failover_settings(database: Mapping[str, Any], clients: Clients) -> FailoverSettings:
-    """From Patroni's live configuration and its clients'; what is not set is as the products have it."""
-    kind = FailoverSettings if database else UnknownTiming  # empty: it could not be read
-    return kind(
-        ttl=float(database.get("ttl", 30)),
-        loop_wait=float(database.get("loop_wait", 10)),
+def failover_settings(config: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+    """Build the settings from Patroni's configuration and the clients' timeouts, using Patroni's defaults."""
+    settings_class = FailoverSettings if config else UnknownTiming  # empty: it could not be read
+    return settings_class(
+        ttl=float(config.get("ttl", 30)),
+        loop_wait=float(config.get("loop_wait", 10)),
         deadline=clients.deadline,
         pool_wait=clients.pool_wait,
-        synchronous_mode=is_synchronous(database),
-        paused=bool(database.get("pause")),
+        synchronous_mode=is_synchronous(config),
+        paused=bool(config.get("pause")),
     )
 
 
 def is_synchronous(settings: Mapping[str, Any]) -> bool:
-    """Whether the manager's settings demand synchronous replication."""
+    """Return whether the failover manager's settings require synchronous replication."""
     return str(settings.get(MODE, False)).lower() not in ("false", "off", "0", "none")

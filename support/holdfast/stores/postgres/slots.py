@@ -1,4 +1,4 @@
-"""Whether replication slots can keep so much WAL that the primary's volume fills up."""
+"""Checks whether replication slots can retain so much WAL that the primary's volume fills up."""
 
 from __future__ import annotations
 
@@ -30,28 +30,30 @@ _MEGABYTE = 1024 * 1024  # the unit of both sizes
 
 @dataclass(frozen=True, slots=True)
 class KeptWal:
-    """What the primary would keep for a replica or a subscriber that stays away. Sizes are in MB."""
+    """How much WAL the primary would retain for a replica or subscriber that stays down. Sizes are in MB."""
 
-    slots: Sequence[tuple[str, bool]]  # name and whether it is in use, of those that nothing would drop or expire
-    limit: int  # max_slot_wal_keep_size; negative: none
+    slots: Sequence[tuple[str, bool]]  # (name, is active) for each slot that is never dropped automatically
+    limit: int  # max_slot_wal_keep_size; negative for no limit
     always: int  # wal_keep_size
-    volume: int  # 0: the WAL is on no claim
+    volume: int  # 0 if the WAL is not on a PersistentVolumeClaim
 
     def __str__(self) -> str:
-        volume = f"a volume of {self.volume} MB" if self.volume else "no claim that is known"
-        return f"{len(self.slots)} lasting slots, max_slot_wal_keep_size {self.limit}, on {volume}"
+        volume = f"a volume of {self.volume} MB" if self.volume else "a disk of unknown size"
+        return f"{len(self.slots)} permanent slots, max_slot_wal_keep_size {self.limit}, on {volume}"
 
 
 def read(database: Postgres) -> KeptWal:
-    """Raises SqlError, and Unknown when there is no primary."""
+    """Read the primary's slots, WAL retention and volume size. Raises SqlError, or Unknown without a primary."""
     database.demand_access()
     if not database.entry.has_pods:
-        kept = _outside(database)
-        if most := max(kept.always, kept.limit if kept.slots else 0):
-            attach_caveat(f"SQL does not tell the size of the disk of {database.entry.name}: it needs {most} MB free.")
-        return kept
+        retention = _read_external_retention(database)
+        if needed_mb := max(retention.always, retention.limit if retention.slots else 0):
+            attach_caveat(
+                f"holdfast cannot read the disk size of {database.entry.name}: check that it has {needed_mb} MB free."
+            )
+        return retention
     primary = database.leading_pod()
-    return replace(_of_server(database, primary), volume=_volume(database, primary))
+    return replace(_read_pod_retention(database, primary), volume=_wal_volume_mb(database, primary))
 
 
 def risks(database: Postgres) -> list[Finding]:
@@ -61,7 +63,7 @@ def risks(database: Postgres) -> list[Finding]:
     """
     findings = []
     with contextlib.suppress(SqlError, Unknown):
-        findings += _unbounded(_of_server(database, database.leading_pod()))
+        findings += _check_slot_limit(_read_pod_retention(database, database.leading_pod()))
         has_synchronous_replica = database.entry.least > 2 and bool(database.sync_follower())
         if has_synchronous_replica and not database.sql.value(database.leader_address, _BY_QUORUM):
             findings += rules.detect_slow_replica_drop(database.seconds_of("wal_sender_timeout"))
@@ -69,54 +71,65 @@ def risks(database: Postgres) -> list[Finding]:
 
 
 def unbounded(database: AnyPostgres) -> list[Finding]:
-    """The same of a server outside the cluster."""
+    """Return a finding if an external server has a replication slot that can retain unlimited WAL."""
     with contextlib.suppress(SqlError):
-        return _unbounded(_outside(database))
+        return _check_slot_limit(_read_external_retention(database))
     return []
 
 
-def _unbounded(kept: KeptWal) -> list[Finding]:
-    return list(rules.detect_unbounded_slots(len(kept.slots), kept.limit))
+def _check_slot_limit(retention: KeptWal) -> list[Finding]:
+    """Return a finding if a replication slot can retain unlimited WAL."""
+    return list(rules.detect_unbounded_slots(len(retention.slots), retention.limit))
 
 
-def _of_server(database: Postgres, primary: Pod) -> KeptWal:
-    return _kept(database.sql, primary.ip, getattr(database.manager, "drops_slot", lambda _: False))
+def _read_pod_retention(database: Postgres, primary: Pod) -> KeptWal:
+    """Read the WAL retention of a primary's pod, ignoring the slots that its failover manager would drop."""
+    return _read_retention(database.sql, primary.ip, getattr(database.manager, "drops_slot", lambda _: False))
 
 
-def _outside(database: AnyPostgres) -> KeptWal:
-    return _kept(database.sql, database.leader_address, lambda _: False)
+def _read_external_retention(database: AnyPostgres) -> KeptWal:
+    """Read the WAL retention of a server outside the cluster."""
+    return _read_retention(database.sql, database.leader_address, lambda _: False)
 
 
-def _kept(sql: SqlClient, host: str, dropped: Callable[[str], bool]) -> KeptWal:
+def _read_retention(sql: SqlClient, host: str, is_dropped_by_manager: Callable[[str], bool]) -> KeptWal:
+    """Read a server's permanent replication slots and its WAL retention settings. The volume size is left at 0."""
     settings = {row["name"]: int(row["value"]) for row in sql.ask(host, _SETTINGS)}
     rows = [] if settings.get("idle_replication_slot_timeout") else sql.ask(host, _SLOTS)
-    slots = [(str(row["name"]), bool(row["active"])) for row in rows if not dropped(row["name"])]
+    slots = [(str(row["name"]), bool(row["active"])) for row in rows if not is_dropped_by_manager(row["name"])]
     limit = settings.get("max_slot_wal_keep_size", -1)  # from PostgreSQL 13 on
     return KeptWal(slots, limit, settings.get("wal_keep_size", 0), 0)
 
 
-def _volume(database: Postgres, primary: Pod) -> int:
+def _wal_volume_mb(database: Postgres, primary: Pod) -> int:
+    """Return the size in MB of the PersistentVolumeClaim that holds the primary's WAL, or 0 if there is none."""
     system = database.system
     body = system.cluster.get("pods", primary.name, system.namespace)
-    point = mount_point(database, primary, database.data_folders(primary)[-1])
-    mount = mount_under(body, database.entry.container, point)
+    mount_path = mount_point(database, primary, database.data_folders(primary)[-1])
+    mount = mount_under(body, database.entry.container, mount_path)
     if not (claim := claims_of(body).get(mount["name"] if mount else "")):
         return 0
     size = system.cluster.get("persistentvolumeclaims", claim, system.namespace)["status"].get("capacity", {})
     if "storage" not in size:
-        raise Unknown(f"the claim {claim} does not tell its size")
+        raise Unknown(f"the PersistentVolumeClaim {claim} reports no capacity")
     return int(amount(size["storage"])) // _MEGABYTE
 
 
 def cannot_fill_the_volume() -> ComplaintMatcher[KeptWal]:
-    def complaints(seen: KeptWal) -> list[str]:
-        too_large = f"and the volume has {seen.volume} MB"
-        found = [f"wal_keep_size is {seen.always} MB, {too_large}"] if 0 < seen.volume <= seen.always else []
-        names = ", ".join(name if active else f"{name} (inactive)" for name, active in seen.slots)
-        if names and seen.limit < 0:
-            found.append(f"the slot keeps WAL without limit: {names}; max_slot_wal_keep_size is -1")
-        elif names and 0 < seen.volume <= seen.limit:
-            found.append(f"the slot may keep {seen.limit} MB of WAL, {too_large}: {names}")
-        return found
+    """Return a matcher that requires the retained WAL to be limited to less than the volume's size."""
+
+    def complaints(retention: KeptWal) -> list[str]:
+        volume_clause = f"and the volume has {retention.volume} MB"
+        problems = (
+            [f"wal_keep_size is {retention.always} MB, {volume_clause}"]
+            if 0 < retention.volume <= retention.always
+            else []
+        )
+        names = ", ".join(name if active else f"{name} (inactive)" for name, active in retention.slots)
+        if names and retention.limit < 0:
+            problems.append(f"the slot keeps WAL without limit: {names}; max_slot_wal_keep_size is -1")
+        elif names and 0 < retention.volume <= retention.limit:
+            problems.append(f"the slot may keep {retention.limit} MB of WAL, {volume_clause}: {names}")
+        return problems
 
     return without_complaints("less WAL kept than the volume holds", complaints)

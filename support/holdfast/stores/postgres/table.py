@@ -1,8 +1,9 @@
-"""The suite's own table in a PostgreSQL: made for those who write in a scenario, and removed after it.
+"""holdfast's test table in PostgreSQL, which is created for a scenario's writers and dropped afterwards.
 
-Where the account may make none there is one already, in a schema that the profile names.
-Logical replication sends no DDL, so a subscriber stops for good at the first row of a table that it does not have:
-nothing is ever written to a table that it would be sent.
+If the account may not create tables, the team provides one, in a schema that the profile names.
+
+holdfast never writes to a table that logical replication would stream. DDL is not replicated, so a subscriber would
+stop permanently at the first row of a table that it does not have.
 """
 
 from __future__ import annotations
@@ -25,9 +26,9 @@ from holdfast.stores.postgres.ownership import (
     TABLE_IS_FOREIGN,
 )
 
-_OWN = "holdfast"  # the schema that is made
+_DEFAULT_SCHEMA = "holdfast"
 # Raises an error that names whatever would stream the table. Plug-ins other than pgoutput decode every table.
-_UNPUBLISHED = """
+_REQUIRE_UNPUBLISHED = """
 DO $$ DECLARE takers text; BEGIN
     SELECT string_agg(taker, ', ' ORDER BY taker) INTO takers FROM (
         SELECT format('the publication %I', pubname) AS taker FROM pg_publication WHERE puballtables
@@ -43,11 +44,11 @@ END $$
 """
 TIMELINE = "left(pg_walfile_name(pg_current_wal_lsn()), 8)"
 _MAY_CREATE = "SELECT has_database_privilege(current_database(), 'CREATE') AS may"
-_PUBLISHED = "HF001"  # the SQLSTATE of that error
-_FOREIGN = "HF002"  # the SQLSTATE for a table of that name which is somebody else's
-# No unique key: a doubled write must be visible. Address and timeline are those of the member that stores the row.
-# Through a pooler in its own pod every member has the same address, and is known by the moment of its start.
-_MAKE = """
+_PUBLISHED = "HF001"  # the SQLSTATE that _REQUIRE_UNPUBLISHED raises
+_FOREIGN = "HF002"  # the SQLSTATE for a table of the same name that holdfast did not create
+# There is no unique key, so that duplicate writes are visible. The defaults record which member stored the row.
+# Behind a sidecar pooler every member has a loopback address, so its start time identifies it instead.
+_CREATE = """
 DO $$ BEGIN
     IF {table_is_foreign} THEN
         RAISE EXCEPTION 'holdfast.ledger is not a table of holdfast' USING ERRCODE = '{code}';
@@ -80,33 +81,33 @@ DO $$ DECLARE owns_schema boolean := {owns_schema}; BEGIN
         BEGIN
             DROP SCHEMA holdfast;
         EXCEPTION WHEN dependent_objects_still_exist OR insufficient_privilege THEN
-            NULL; -- somebody else keeps something there, which is as it should be
+            NULL; -- the schema holds somebody else's objects, so leave it
         END;
     END IF;
 END $$
 """
-_OF_LEDGER = "WITH gone AS (DELETE FROM {table} WHERE ledger_id = %s RETURNING 1) SELECT count(*) FROM gone"
+_DELETE_LEDGER = "WITH gone AS (DELETE FROM {table} WHERE ledger_id = %s RETURNING 1) SELECT count(*) FROM gone"
 # A ledger's name is its run and six hex digits. Rows older than a day belong to no live run.
-_ORPHANED = """
+_DELETE_ORPHANED = """
 WITH gone AS (
     DELETE FROM {table}
     WHERE {owns_row} AND (at < now() - interval '1 day' OR regexp_replace(ledger_id, '-[0-9a-f]{{6}}$', '') = ANY(%s))
     RETURNING 1
 ) SELECT count(*) FROM gone
 """
-_OF_ANY_RUN = "WITH gone AS (DELETE FROM {table} WHERE {owns_row} RETURNING 1) SELECT count(*) FROM gone"
-_MADE_FOR = f"SELECT CASE WHEN {OWNS_TABLE} THEN {TABLE_COMMENT} ELSE '' END"
-_FORGOTTEN_S = 10.0  # seconds; some thousand rows without an index go in far less than one
+_DELETE_ALL_RUNS = "WITH gone AS (DELETE FROM {table} WHERE {owns_row} RETURNING 1) SELECT count(*) FROM gone"
+_TABLE_LEDGER = f"SELECT CASE WHEN {OWNS_TABLE} THEN {TABLE_COMMENT} ELSE '' END"
+_TIMEOUT_S = 10.0  # deleting a few thousand rows without an index takes far less than a second
 _USE_OWN_DATABASE = "Give holdfast a database of its own, and name it as `database` in the profile's `account`."
 _FORBIDDEN = "42501"  # SQLSTATE insufficient_privilege
 
 
 def table_in(schema: str) -> str:
-    """The table as statements name it; an empty schema is the suite's own."""
-    return f"{schema or _OWN}.ledger"
+    """Return the schema-qualified name of the test table. An empty schema means `holdfast`."""
+    return f"{schema or _DEFAULT_SCHEMA}.ledger"
 
 
-def _removal(ledger: str | None = None) -> str:
+def _drop_statement(ledger: str | None = None) -> str:
     """Return the statement that drops holdfast's table, and its schema if holdfast created that and it is empty.
 
     With a ledger it drops only the table of that ledger, because a later run may have created its own meanwhile.
@@ -115,43 +116,47 @@ def _removal(ledger: str | None = None) -> str:
     return _REMOVE.format(owns_table=owns_table, owns_schema=OWNS_SCHEMA)
 
 
-def _foreign_table() -> NotOwned:
+def _foreign_table_error() -> NotOwned:
+    """Return the error for a table `holdfast.ledger` that holdfast did not create."""
     return NotOwned("The table holdfast.ledger", _USE_OWN_DATABASE)
 
 
 class OwnTable:
-    """The table at the primary, asked under the account that owns it."""
+    """Creates and cleans up the test table on the primary. With `schema`, it uses the team's existing table there."""
 
     def __init__(self, sql: SqlClient, leader: str, schema: str = "") -> None:
-        self._sql, self._leader, self._schema = sql, leader, schema
+        self._sql, self._primary_address, self._schema = sql, leader, schema
 
     def demand_right(self, store: str, account: Account) -> None:
-        """Raises AccessDenied when the account may not make it, and NotOwned when its name is taken; writes nothing."""
-        if not (self._schema or self._sql.value(self._leader, _MAY_CREATE)):
-            remedy = authentication.filled("GRANT CREATE ON DATABASE {database} TO {user};", account)
-            raise access_denied(store, f"{account.user} may not make a table of its own", remedy)
-        if not self._schema and self._sql.value(self._leader, f"SELECT {TABLE_IS_FOREIGN}"):
-            raise _foreign_table()
-        self._require_open_schema()
+        """Check, without writing, that the account can create the test table.
 
-    def _require_open_schema(self) -> None:
+        Raise AccessDenied if it lacks the privilege, and NotOwned if another table has that name.
+        """
+        if not (self._schema or self._sql.value(self._primary_address, _MAY_CREATE)):
+            remedy = authentication.filled("GRANT CREATE ON DATABASE {database} TO {user};", account)
+            raise access_denied(store, f"{account.user} may not create holdfast's test table", remedy)
+        if not self._schema and self._sql.value(self._primary_address, f"SELECT {TABLE_IS_FOREIGN}"):
+            raise _foreign_table_error()
+        self._require_writable_schema()
+
+    def _require_writable_schema(self) -> None:
         """Raise Refusal if the schema `holdfast` belongs to another role, and the account cannot create in it."""
-        if not self._schema and self._sql.value(self._leader, f"SELECT {SCHEMA_IS_CLOSED}"):
-            sentence = "The schema holdfast already exists, and the profile's account may not create a table in it."
-            raise Refusal(sentence, _USE_OWN_DATABASE, ExitCode.MISSING_RIGHT)
+        if not self._schema and self._sql.value(self._primary_address, f"SELECT {SCHEMA_IS_CLOSED}"):
+            message = "The schema holdfast already exists, and the profile's account may not create a table in it."
+            raise Refusal(message, _USE_OWN_DATABASE, ExitCode.MISSING_RIGHT)
 
     def made_for(self) -> str:
-        """The ledger for which a run has made it; empty when there is none. Raises SqlError."""
-        return "" if self._schema else str(self._sql.value(self._leader, _MADE_FOR, within=_FORGOTTEN_S))
+        """Return the ledger id for which a run created the test table, or "" if no run did. Raises SqlError."""
+        return "" if self._schema else str(self._sql.value(self._primary_address, _TABLE_LEDGER, within=_TIMEOUT_S))
 
     def make(self, ledger: str, timeline: str = TIMELINE) -> None:
-        """Makes it anew, unless it is there already. `timeline`: the SQL by which the server tells its own.
+        """Recreate the test table, unless the team provides one. `timeline` is the SQL for the server's timeline.
 
-        Raises Refusal when the account may not, when a team's table has its name, or when logical replication would
-        take it in; else SqlError.
+        Raise Refusal if the account lacks the privilege, if another table has that name, or if logical replication
+        would stream the table. Raise SqlError for any other failure.
         """
-        # One transaction: the check sees what an event trigger has done with the new table, and undoes it all.
-        made = _MAKE.format(
+        # In one transaction, the check sees whether an event trigger has published the table, and rolls back if so.
+        create = _CREATE.format(
             ledger=ledger,
             started=STARTED,
             timeline=timeline,
@@ -159,48 +164,53 @@ class OwnTable:
             code=_FOREIGN,
             mark=COMMENT,
         )
-        statements = self._unpublished if self._schema else f"{_removal()};{made};{self._unpublished}"
+        statements = (
+            self._publication_check if self._schema else f"{_drop_statement()};{create};{self._publication_check}"
+        )
         try:
-            self._sql.ask(self._leader, statements, within=_FORGOTTEN_S)
+            self._sql.ask(self._primary_address, statements, within=_TIMEOUT_S)
         except SqlError as error:
             if error.sqlstate == _FOREIGN:
-                raise _foreign_table() from error
+                raise _foreign_table_error() from error
             if error.sqlstate == _PUBLISHED:
                 raise Refusal(
-                    f"The suite's table {table_in(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
+                    f"The test table {table_in(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
                     "and a subscriber without that table would stop.",
-                    "Nothing was written. Give the suite a database of its own: CREATE DATABASE holdfast OWNER <its "
+                    "Nothing was written. Give holdfast a database of its own: CREATE DATABASE holdfast OWNER <its "
                     "user>; and in the profile's `account`: `database: holdfast`, without `table_schema`.",
                     ExitCode.UNSAFE_TARGET,
                 ) from error
             if error.sqlstate != _FORBIDDEN:
                 raise
-            self._require_open_schema()
+            self._require_writable_schema()
             raise Refusal(
-                f"The account of the profile may not make a table of its own at {self._leader}.",
-                "Let it: GRANT CREATE ON DATABASE ... TO ...; or make one for it (`table_schema` of `account`).",
+                f"The profile's account may not create holdfast's test table at {self._primary_address}.",
+                "Run GRANT CREATE ON DATABASE ... TO ...; or create the table yourself and set `account.table_schema`.",
                 ExitCode.MISSING_RIGHT,
             ) from error
 
     def forget(self, ledger: str) -> None:
-        """Removes the rows of a ledger, or the table that was made for it. Raises SqlError."""
+        """Delete the test rows with this ledger id, or drop the table that was created for them. Raises SqlError."""
         if self._schema:
-            self._ask(_OF_LEDGER, ledger)
+            self._delete_rows(_DELETE_LEDGER, ledger)
             return
-        self._sql.ask(self._leader, _removal(ledger), within=_FORGOTTEN_S)
+        self._sql.ask(self._primary_address, _drop_statement(ledger), within=_TIMEOUT_S)
 
     def left(self, ledger: str) -> Sequence[str]:
-        """The statements that remove what was made for a ledger; the observer runs them if holdfast has died."""
-        return [] if self._schema else [_removal(ledger)]
+        """Return the clean-up statements for this ledger id, which the observer runs if holdfast dies."""
+        return [] if self._schema else [_drop_statement(ledger)]
 
-    def forget_left_overs(self, dead: Collection[str]) -> int:
-        """Removes holdfast's rows older than a day, and those of dead runs; their number. Raises SqlError."""
-        return self._ask(_ORPHANED, sorted(dead))
+    def forget_left_overs(self, dead_runs: Collection[str]) -> int:
+        """Delete the test rows of dead runs and those older than a day, and return how many. Raises SqlError."""
+        return self._delete_rows(_DELETE_ORPHANED, sorted(dead_runs))
 
     def remove_all(self) -> str:
-        """Removes the table that any run has made, or the rows in the owner's; says which. Raises SqlError."""
+        """Drop the test table of any run, or delete all test rows from the team's table. Raises SqlError.
+
+        Return a description of what was removed, or an empty string if there was nothing.
+        """
         if self._schema:
-            count = self._ask(_OF_ANY_RUN)
+            count = self._delete_rows(_DELETE_ALL_RUNS)
             return f"{count} rows of {table_in(self._schema)}" if count else ""
         if not (ledger := self.made_for()):
             return ""
@@ -208,12 +218,13 @@ class OwnTable:
         return f"the table {table_in('')}"
 
     @property
-    def _unpublished(self) -> str:
-        return _UNPUBLISHED.format(schema=self._schema or _OWN, code=_PUBLISHED)
+    def _publication_check(self) -> str:
+        """The SQL that raises an error if logical replication would stream the test table."""
+        return _REQUIRE_UNPUBLISHED.format(schema=self._schema or _DEFAULT_SCHEMA, code=_PUBLISHED)
 
-    def _ask(self, statement: str, *parameters: object) -> int:
-        """Deletes rows, unless a subscriber would be sent that."""
-        if self._sql.code(self._leader, self._unpublished, within=_FORGOTTEN_S) == _PUBLISHED:
+    def _delete_rows(self, template: str, *parameters: object) -> int:
+        """Run a DELETE template and return the row count. Delete nothing if logical replication streams the table."""
+        if self._sql.code(self._primary_address, self._publication_check, within=_TIMEOUT_S) == _PUBLISHED:
             return 0
-        whole = statement.format(table=table_in(self._schema), owns_row=OWNS_ROW)
-        return int(self._sql.value(self._leader, whole, list(parameters), within=_FORGOTTEN_S))
+        query = template.format(table=table_in(self._schema), owns_row=OWNS_ROW)
+        return int(self._sql.value(self._primary_address, query, list(parameters), within=_TIMEOUT_S))

@@ -12,10 +12,10 @@ from holdfast.scenario.inspections.results import Inspection, TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.accounts import AnyPostgres
 
-# The wanted tables that are there, each with the statement that counts its rows without an owner (none without a
-# foreign key); and the number of other sessions. A name is looked for as it is spelt, then as SQL would read it. Names
-# reach the server as parameters only, and come back quoted by it.
-_THERE = """
+# Lists the required tables that exist, and the number of other users' sessions. For a table with a foreign key to its
+# parent, `orphans` is the statement that counts its orphaned rows. A name is looked up literally, and then as SQL would
+# parse it. Names are sent only as parameters, and the server quotes them.
+_EXISTING_TABLES_SQL = """
 WITH wanted AS (SELECT * FROM unnest(%s::text[], %s::text[]) AS t (name, owner)),
 known AS (
   SELECT name, coalesce(
@@ -44,46 +44,53 @@ WHERE child.id IS NOT NULL
 
 @dataclass(frozen=True, slots=True)
 class Tables(Inspection, TimedResponses):
-    """Every database for which tables were agreed."""
+    """The result of checking every database whose profile entry lists `tables`."""
 
-    mismatch_headline: ClassVar[str] = "A database does not have what was agreed"
+    mismatch_headline: ClassVar[str] = "A database does not match its description in the profile"
     wrong: Sequence[str]
-    slowest: float  # seconds for the answers of one database
+    slowest: float  # the longest time that checking one database took, in seconds
 
     def differences(self) -> Sequence[str]:
+        """Return a message for each way in which a database differs from the profile."""
         return self.wrong
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
+        """Return a message if checking any database took more than `limit` seconds."""
         return [f"a database took {self.slowest:.1f} s"] if self.slowest > limit else []
 
 
 def look_up(system: Installation) -> Tables:
-    """All of them. Raises SqlError, and Unknown when no tables were agreed."""
-    agreed = [one for one in system.components if isinstance(one, AnyPostgres) and one.entry.tables]
-    if not agreed:
-        raise Unknown("the profile says of no database which tables it must have (key `tables`)")
-    wrong, took = list[str](), []
-    for one in agreed:
-        begun = SYSTEM_CLOCK.now()
-        wrong += differences(one)
-        took.append(SYSTEM_CLOCK.now() - begun)
-    return Tables(wrong, max(took))
+    """Check every database whose profile entry lists `tables`. Raises SqlError, or Unknown if none lists any."""
+    databases = [store for store in system.components if isinstance(store, AnyPostgres) and store.entry.tables]
+    if not databases:
+        raise Unknown("the profile lists no required tables for any database; set the key `tables`")
+    problems: list[str] = []
+    durations = []
+    for database in databases:
+        started = SYSTEM_CLOCK.now()
+        problems += differences(database)
+        durations.append(SYSTEM_CLOCK.now() - started)
+    return Tables(problems, max(durations))
 
 
 def differences(database: AnyPostgres) -> Iterator[str]:
-    agreed, where = database.entry.tables, database.leader_address
-    rows = database.sql.ask(where, _THERE, [list(agreed), list(agreed.values())])
-    counts = {str(row["name"]): str(row["orphans"] or "") for row in rows}
-    if missing := sorted(agreed.keys() - counts.keys()):
+    """Yield messages about missing tables and foreign keys, orphaned rows, excess privileges and a lack of clients."""
+    parent_by_table = database.entry.tables
+    address = database.leader_address
+    rows = database.sql.ask(address, _EXISTING_TABLES_SQL, [list(parent_by_table), list(parent_by_table.values())])
+    orphan_queries = {str(row["name"]): str(row["orphans"] or "") for row in rows}
+    if missing := sorted(parent_by_table.keys() - orphan_queries.keys()):
         yield f"the schema of the {database.name} is incomplete: {', '.join(missing)} missing"
     if rows and not rows[0]["others"]:
-        yield f"no program is connected to the {database.name}"
-    if changeable := sorted(str(row["name"]) for row in rows if row["open"]):
-        yield f"the account that is only to read the {database.name} may change {', '.join(changeable)}"
-    for name, owner in agreed.items():
-        if owner and name in counts and not counts[name]:
-            yield f"the schema of the {database.name} is incomplete: it accepts {name} without {owner}"
-        elif owner and name in counts:
-            lost = database.sql.value(where, counts[name])
-            if int(lost):
-                yield f"{lost} {name} in the {database.name} are without {owner}"
+        yield f"no application is connected to the {database.name}"
+    if writable := sorted(str(row["name"]) for row in rows if row["open"]):
+        yield f"the read-only account of the {database.name} may change {', '.join(writable)}"
+    for name, parent in parent_by_table.items():
+        if not parent or name not in orphan_queries:
+            continue
+        if not orphan_queries[name]:
+            yield f"the schema of the {database.name} is incomplete: {name} has no validated foreign key to {parent}"
+            continue
+        orphans = database.sql.value(address, orphan_queries[name])
+        if int(orphans):
+            yield f"{orphans} rows of {name} in the {database.name} have no parent row in {parent}"

@@ -1,4 +1,4 @@
-"""All sources' view of a PostgreSQL cluster at one moment, and what is wrong with it."""
+"""A snapshot of a PostgreSQL cluster's roles and replication, and the checks on it."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from holdfast.clients.sql import Row
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres.settings import MODE, MODE_CALLED, is_synchronous
 
-_MEGABYTE = 1_000_000  # bytes of lag that the promise allows
+_MAX_LAG_BYTES = 1_000_000
 _ROLES = {True: "replica", False: "primary", None: "without role"}  # by whether it is in recovery
-_COPYING = ("sync", "quorum")  # values of sync_state for synchronous replicas
+_SYNCHRONOUS_STATES = ("sync", "quorum")  # values of sync_state for synchronous replicas
 
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """One database member and what it says of itself."""
+    """A database member and the state that it reports."""
 
     pod: Pod
     label: str  # the value of its role label
-    follows: bool | None  # None: it did not answer
-    receiver: str  # state of its stream from the primary
-    names: Sequence[str] | None  # the primaries that it reports; None: members do not know the primary by name
-    timeline: int = 0  # 0: it did not say
+    follows: bool | None  # whether it is in recovery; None if it did not respond
+    receiver: str  # the status in pg_stat_wal_receiver
+    names: Sequence[str] | None  # the primaries that it reports; None if members do not know the primary's name
+    timeline: int = 0  # 0 if it reported none
     error: str = ""
 
     @property
@@ -35,29 +35,29 @@ class Member:
 
 @dataclass(frozen=True, slots=True)
 class ClusterView:
-    """All sources at one moment."""
+    """The cluster's state at one moment, according to its members, its failover manager and its write Service."""
 
     members: Sequence[Member]
-    record_leader: str  # the member in the leader record
+    record_leader: str  # the primary according to the failover manager
     record_address: str  # the address behind the primary Service
-    sync_follower: str  # by the manager's record, or by the primary where there is none
+    sync_follower: str  # the synchronous replicas according to the failover manager, or else to the primary
     replication: Sequence[Row]  # pg_stat_replication on the primary
     settings: Mapping[str, Any] = field(default_factory=dict)
     leader_label: str = "master"
     unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
     behind: Sequence[str] = ()  # every address behind the Service for writes
-    unanswered: str = ""  # why a pooler or proxy on that way did not tell where it leads
+    unanswered: str = ""  # why the query through a pooler or proxy failed
     replication_error: str = ""  # why pg_stat_replication could not be read
     mode_name: str = MODE  # what messages call the manager's switch for synchronous replication
 
     @property
     def knows_replication(self) -> bool:
-        """Whether `replication` is a primary's answer. Otherwise an empty list says nothing about the replicas."""
+        """Whether `replication` was read from a primary. Otherwise an empty list says nothing about the replicas."""
         return self.leader is not None and self.leader.follows is False and not self.replication_error
 
     @property
     def leader(self) -> Member | None:
-        """The member behind the leader address, None while there is none."""
+        """The member that the write Service routes to, or None if there is none."""
         return next((member for member in self.members if member.pod.ip == self.record_address), None)
 
     @property
@@ -66,22 +66,26 @@ class ClusterView:
         return self.leader.timeline if self.leader else 0
 
     def lost_with(self, node: str) -> list[str]:
-        """Why no member may take over when the primary's node is lost: only a synchronous replica may."""
-        copies = [member for member in self.members if member.name in synchronous_in(self.replication)]
-        if not copies or any(member.pod.node != node for member in copies):
+        """Return a message if all synchronous replicas are on this node, because no other replica may be promoted."""
+        replicas = [member for member in self.members if member.name in synchronous_in(self.replication)]
+        if not replicas or any(member.pod.node != node for member in replicas):
             return []
-        names = ", ".join(member.name for member in copies)
-        return [f"every replica that may take over was on the leader's node: {names}"]
+        names = ", ".join(member.name for member in replicas)
+        return [f"every replica that may take over was on the primary's node: {names}"]
 
     def __str__(self) -> str:
-        roles = ", ".join(
-            f"{m.name} {m.label or _ROLES[m.follows]}{' (' + m.error + ')' if m.error else ''}" for m in self.members
-        )
+        descriptions = []
+        for member in self.members:
+            description = f"{member.name} {member.label or _ROLES[member.follows]}"
+            if member.error:
+                description += f" ({member.error})"
+            descriptions.append(description)
+        roles = ", ".join(descriptions)
         return f"leader record {self.record_leader or 'empty'}, timeline {self.timeline or '?'}; {roles}"
 
 
 def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
-    """Matches when every source names the same primary, and it has `followers` replicas, one of them synchronous.
+    """Return a matcher that requires one agreed primary and `followers` streaming replicas, one of them synchronous.
 
     A synchronous replica that no commit waits for does not count.
     """
@@ -90,19 +94,21 @@ def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
         return [*disputes_in(view), *gaps_in(view, followers), *asynchrony_in(view), *view.unsafe_durability]
 
     return without_complaints(
-        f"one leader named by every source, {followers} streaming replicas on its timeline, one of them synchronous",
+        f"one agreed primary, {followers} streaming replicas on its timeline, one of them synchronous",
         complaints,
     )
 
 
 def follow_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
+    """Return a matcher that requires one agreed primary and `followers` streaming replicas."""
     return without_complaints(
-        f"one leader named by every source, {followers} streaming replicas on its timeline",
+        f"one agreed primary, {followers} streaming replicas on its timeline",
         lambda view: [*disputes_in(view), *gaps_in(view, followers)],
     )
 
 
 def disputes_in(view: ClusterView) -> list[str]:
+    """Return a message for each disagreement about the primary among the Service, manager, labels and members."""
     leader = view.leader
     if leader is None and len(view.behind) > 1:
         names = [member.name for member in view.members if member.pod.ip in view.behind and member.follows]
@@ -110,49 +116,55 @@ def disputes_in(view: ClusterView) -> list[str]:
     if leader is None and view.unanswered:
         return [view.unanswered]
     if leader is None:
-        return [f"no member has the address behind the leader name ({view.record_address or 'none'})"]
-    found = []
+        return [f"no member has the IP address that writes are routed to ({view.record_address or 'none'})"]
+    problems = []
     if view.record_leader != leader.name:
-        found.append(f"the leader record names {view.record_leader or 'nobody'}, its address belongs to {leader.name}")
+        problems.append(f"the leader record names {view.record_leader or 'nobody'}, but writes go to {leader.name}")
     labelled = [member.name for member in view.members if member.label and member.label == view.leader_label]
     if len(labelled) > 1:
-        found.append(f"{len(labelled)} members are labelled leader: {', '.join(labelled)}")
+        problems.append(f"{len(labelled)} members are labelled leader: {', '.join(labelled)}")
     elif labelled != [leader.name] and any(member.label for member in view.members):  # not every manager labels
-        found.append(f"by label {', '.join(labelled) or 'nobody'} leads, by address {leader.name}")
+        problems.append(f"{', '.join(labelled) or 'no member'} has the primary's label, but writes go to {leader.name}")
     accepting = [member.name for member in view.members if member.follows is False]
     if accepting != [leader.name]:
-        found.append(f"{', '.join(accepting) or 'nobody'} accepts writes, by address {leader.name} leads")
+        problems.append(f"only {leader.name} should accept writes, but these do: {', '.join(accepting) or 'none'}")
     for member in view.members:
         if member.error:
-            found.append(f"{member.name} {member.error}")
+            problems.append(f"{member.name} {member.error}")
         elif member.names is not None and list(member.names) != [leader.name]:
-            found.append(f"{member.name} takes {', '.join(member.names) or 'nobody'} for the leader")
-    return found
+            problems.append(f"{member.name} reports {', '.join(member.names) or 'no member'} as the primary")
+    return problems
 
 
 def gaps_in(view: ClusterView, followers: int) -> list[str]:
-    """What keeps the other members from being fresh replicas of the primary."""
+    """Return messages about replicas that are missing, not streaming, lagging or on another timeline.
+
+    `followers` is the expected number of replicas.
+    """
     leader = view.leader
     if leader is None:
         return []
-    others = [member for member in view.members if member is not leader]
-    found = [] if len(others) == followers else [f"{len(others)} replicas instead of {followers}"]
+    replicas = [member for member in view.members if member is not leader]
+    problems = [] if len(replicas) == followers else [f"{len(replicas)} replicas instead of {followers}"]
     if view.replication_error:
-        return [*found, f"{leader.name} did not list its replicas: {view.replication_error}"]
+        return [*problems, f"{leader.name} did not list its replicas: {view.replication_error}"]
     streams = {str(row["name"]): row for row in view.replication}
-    for member in others:
+    for member in replicas:
         row = streams.get(member.name)
         if row is None or row["state"] != "streaming" or member.receiver != "streaming":
-            found.append(f"{member.name} does not stream from {leader.name}")
-        elif row["lag"] is None or int(row["lag"]) >= _MEGABYTE:
-            found.append(f"{member.name} is {row['lag']} bytes behind")
+            problems.append(f"{member.name} does not stream from {leader.name}")
+        elif row["lag"] is None or int(row["lag"]) >= _MAX_LAG_BYTES:
+            problems.append(f"{member.name} is {row['lag']} bytes behind")
         if member.timeline != view.timeline:
-            found.append(f"{member.name} is on timeline {member.timeline}, the leader on {view.timeline}")
-    return found
+            problems.append(f"{member.name} is on timeline {member.timeline}, but the primary is on {view.timeline}")
+    return problems
 
 
 def asynchrony_in(view: ClusterView) -> list[str]:
-    """Why no replica is known to have each write before it is confirmed. Empty if no primary could be asked."""
+    """Return a message if no replica is synchronous, or if the failover manager and the primary disagree on which.
+
+    Return an empty list if no primary could be queried.
+    """
     if not view.knows_replication:
         return []
     synchronous = synchronous_in(view.replication)
@@ -162,8 +174,9 @@ def asynchrony_in(view: ClusterView) -> list[str]:
             return [f"no synchronous replica is connected ({setting})"]
         return [f"replicas are asynchronous: no synchronous replica ({setting})"]
     if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
-        named, says = view.sync_follower or "no member", ", ".join(synchronous)
-        return [f"the record names {named} as synchronous, the leader {says}"]
+        recorded = view.sync_follower or "no member"
+        reported = ", ".join(synchronous)
+        return [f"the failover manager lists {recorded} as synchronous, but the primary lists {reported}"]
     return []
 
 
@@ -179,5 +192,5 @@ def _describe_synchronous_setting(view: ClusterView) -> str:
 
 
 def synchronous_in(replication: Sequence[Row]) -> list[str]:
-    """The replicas that the primary waits for."""
-    return sorted(str(row["name"]) for row in replication if row["sync_state"] in _COPYING)
+    """Return the sorted names of the synchronous replicas in the rows of pg_stat_replication."""
+    return sorted(str(row["name"]) for row in replication if row["sync_state"] in _SYNCHRONOUS_STATES)

@@ -1,4 +1,4 @@
-"""Asks a PostgreSQL through each way in whether that leads to its primary."""
+"""Checks that each write endpoint of a PostgreSQL routes to its primary."""
 
 from __future__ import annotations
 
@@ -8,25 +8,31 @@ from holdfast.profiles.ways import Way
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.cluster import Postgres
 
-_ASK_S = 3.0  # seconds; a member that is well answers in milliseconds
+_QUERY_TIMEOUT_S = 3.0  # a healthy member responds in milliseconds
 # The comment and the volatile function make Pgpool send it to the primary.
-_FOLLOWS = "/*NO LOAD BALANCE*/ SELECT pg_is_in_recovery() AS follows, random() AS volatile"
+_IN_RECOVERY_SQL = "/*NO LOAD BALANCE*/ SELECT pg_is_in_recovery() AS follows, random() AS volatile"
 
 
-def address_of(database: Postgres, way: Way) -> str:
-    """As the observer resolves it, with its port where that is another one than the members'."""
-    return database.address_of(way)
+def address_of(database: Postgres, endpoint: Way) -> str:
+    """Return the endpoint as the observer resolves it, with its port if that differs from the members'."""
+    return database.address_of(endpoint)
 
 
 def wrong_with(database: Postgres) -> list[str]:
-    """Also of the primary endpoint. Raises AccessDenied if a way keeps the suite out, or leads to another server."""
+    """Return a message for each write endpoint that does not route to the primary.
+
+    Raise AccessDenied if an endpoint blocks holdfast, or routes to a server of another database.
+    """
     entry = database.entry
-    every = dict.fromkeys((entry.primary_endpoint, *entry.ways))
-    return list(filter(None, (_wrong_with(database, way) for way in every)))
+    endpoints = dict.fromkeys((entry.primary_endpoint, *entry.ways))
+    return list(filter(None, (_check_endpoint(database, endpoint) for endpoint in endpoints)))
 
 
 def _check_host_list(database: Postgres, host_list: Way) -> str:
-    """Return what is wrong with the list. Every host must be a member, since a failover may send writes to any."""
+    """Return the problems of a multi-host endpoint as one message, or an empty string if there are none.
+
+    Every host must be a member, because a failover may send writes to any of them.
+    """
     problems = []
     for host in host_list.hosts:
         endpoint = PrimaryService(database, host.name, host.word)
@@ -34,33 +40,38 @@ def _check_host_list(database: Postgres, host_list: Way) -> str:
         try:
             database.answering(endpoint, address_of(database, host))
         except SqlError as error:
-            if refused := authentication.turned_away(database.name, host.name, database.account, error):
-                raise refused from error
-            problems.append(f"the host {host.name} of `writes_to` does not answer: {error.error}")
+            if denied := authentication.turned_away(database.name, host.name, database.account, error):
+                raise denied from error
+            problems.append(f"the host {host.name} of `writes_to` does not respond: {error.error}")
     if problems:
         return "; ".join(problems)
     try:
-        database.own_sql.value(address_of(database, host_list), _FOLLOWS, within=_ASK_S)
+        database.own_sql.value(address_of(database, host_list), _IN_RECOVERY_SQL, within=_QUERY_TIMEOUT_S)
     except SqlError as error:
         return f"no member accepts writes {host_list.title}: {error.error}; list every member in `writes_to`"
     return ""
 
 
-def _wrong_with(database: Postgres, way: Way) -> str:
-    if way.is_host_list:
-        return _check_host_list(database, way)
-    way_in = PrimaryService(database, way.name, way.word)
-    way_in.demand_no_neighbour()
-    behind, address = way_in.look(), address_of(database, way)
-    if not behind.proxied and behind.addresses[1:]:
-        return f"the Service {way.name} leads to several members; name the primary's (key `writes_to`)"
+def _check_endpoint(database: Postgres, endpoint: Way) -> str:
+    """Return why the endpoint does not route to the primary, or an empty string if it does."""
+    if endpoint.is_host_list:
+        return _check_host_list(database, endpoint)
+    service = PrimaryService(database, endpoint.name, endpoint.word)
+    service.demand_no_neighbour()
+    backends, address = service.look(), address_of(database, endpoint)
+    if not backends.proxied and len(backends.addresses) > 1:
+        return f"the Service {endpoint.name} selects several members; set `writes_to` to the primary's Service"
     try:
-        if behind.proxied:
-            database.answering(way_in, address)
-        follows = database.own_sql.value(address, _FOLLOWS, within=_ASK_S)
+        if backends.proxied:
+            database.answering(service, address)
+        is_replica = database.own_sql.value(address, _IN_RECOVERY_SQL, within=_QUERY_TIMEOUT_S)
     except SqlError as error:
-        if behind.proxied and (refused := authentication.of_proxy(database.name, way.word, database.account, error)):
-            raise refused from error
-        way_in.demand_access(behind, error.error)
-        return f"no member answers {way.title}: {error.error}; correct `writes_to`, or mend that way"
-    return f"a replica answers {way.title}; name only ways to the primary (key `writes_to`)" if follows else ""
+        if backends.proxied and (
+            denied := authentication.of_proxy(database.name, endpoint.word, database.account, error)
+        ):
+            raise denied from error
+        service.demand_access(backends, error.error)
+        return f"no member responds {endpoint.title}: {error.error}; correct `writes_to`, or fix that endpoint"
+    if is_replica:
+        return f"a replica responds {endpoint.title}; list only endpoints of the primary in `writes_to`"
+    return ""

@@ -1,4 +1,4 @@
-"""holdfast's own writers: directly to a database member, into a table of their own."""
+"""Starts holdfast's writers, which insert rows directly into the test table."""
 
 from __future__ import annotations
 
@@ -20,21 +20,22 @@ from holdfast.stores.postgres import host_lists, ways
 from holdfast.stores.postgres.accounts import SLOW_RATE
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
 
-_RATE = 10.0  # writes per second: new connections, each costs the primary a process
-# Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.
-_BESIDE_RATE = 5.0
-# Under a lower CPU limit the sign-ins, at about 10 ms each, would starve the server and slow down its restart.
-_LITTLE_CPU = 0.3
+_RATE = 10.0  # writes per second; each opens a connection, which costs the primary a process
+# The rate when other writers provide the precise timing. Ten a second used a seventh of two slow CPUs, which was enough
+# to saturate them.
+_SECONDARY_RATE = 5.0
+# Under a lower CPU limit the logins, at about 10 ms each, would starve the server and slow down its restart.
+_LOW_CPU_LIMIT = 0.3
 _GENTLE_RATE = 4.0
 _GENTLE_MAX_RATE = 20.0
 
 _PROBE = f"{__package__}.probe"
-_LEFT_S = 3.0  # seconds to remove leftovers: the janitor, which requests it, waits for five
+_CLEAN_UP_TIMEOUT_S = 3.0  # the janitor, which requests the clean-up, waits for 5 s
 
 
 @dataclass(frozen=True, slots=True)
 class DirectProbe:
-    """Writes rows into a table of the suite's own, the steady ones on a new connection each time."""
+    """The configuration of a probe that inserts rows into the test table, by default each on a new connection."""
 
     name: str
     rate: float
@@ -49,25 +50,38 @@ class DirectProbe:
     statement_s: float = 2.0  # seconds until confirmed
     tls: Mapping[str, str] | None = field(default=None, repr=False)
     keeps: bool = False  # whether it uses a connection for as long as that works
-    server: str = "member"  # the SQL by which a confirmation names who gave it
+    server: str = "member"  # the SQL expression that identifies the server which confirmed a write
 
     def spec(self) -> Spec:
-        """The agent's form of it. SCRAM takes milliseconds of CPU, for which other probes must not wait."""
+        """Return the probe's specification for the observer.
+
+        The probe gets its own process, because SCRAM takes milliseconds of CPU that must not delay other probes.
+        """
         return {"kind": _PROBE, "own_process": True, **{name: getattr(self, name) for name in self.__slots__}}
 
     def asking(self, statement: str) -> Spec:
-        """The agent's form of one statement in the same place, under the same account."""
-        where = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database", "tls")}
-        return {"kind": "sql", **where, "statement": statement, "within": _LEFT_S}
+        """Return an observer query that runs a statement with this probe's host and account."""
+        connection = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database", "tls")}
+        return {"kind": "sql", **connection, "statement": statement, "within": _CLEAN_UP_TIMEOUT_S}
 
 
-def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _BESIDE_RATE) -> DirectProbe:
-    """Writes into the suite's own table, on a new connection each time."""
+def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _SECONDARY_RATE) -> DirectProbe:
+    """Return the configuration of a probe that inserts test rows at `host`, each on a new connection."""
     database = postgres_of(system)
     account = database.login(database.account)
     address, port = place_of(host, database.port)
-    where = (address, account.user, account.password, account.database, ledger)
-    probe = DirectProbe(name, rate, *where, table=database.table, port=port, tls=account.tls)
+    probe = DirectProbe(
+        name,
+        rate,
+        address,
+        account.user,
+        account.password,
+        account.database,
+        ledger,
+        table=database.table,
+        port=port,
+        tls=account.tls,
+    )
     return replace(probe, connect_s=host_list_timeout(address) or probe.connect_s)
 
 
@@ -102,7 +116,7 @@ def write(system: Installation) -> Traffic:
         writers = start(endpoints, rate=_GENTLE_RATE)
         writers.specification = replace(writers.specification, max_rate=_GENTLE_MAX_RATE, dense_during_fault=False)
     else:
-        writers = start(endpoints, rate=max(_RATE, _BESIDE_RATE * len(endpoints)))
+        writers = start(endpoints, rate=max(_RATE, _SECONDARY_RATE * len(endpoints)))
     return writers
 
 
@@ -112,7 +126,7 @@ def _has_little_cpu(database: Postgres) -> bool:
         for container in pod["spec"]["containers"]:
             if container["name"] == database.entry.container:
                 cpu_limit = container.get("resources", {}).get("limits", {}).get("cpu", 1)
-                if amount(cpu_limit) < _LITTLE_CPU:
+                if amount(cpu_limit) < _LOW_CPU_LIMIT:
                     return True
     return False
 

@@ -1,1 +1,1 @@
-"""What fails a PostgreSQL over. Each folder is one manager, named like its key in a profile."""
+"""PostgreSQL failover managers. Each folder holds one, and is named after its key in a profile."""

@@ -1,1 +1,4 @@
-"""The restore drill: a backup is restored beside the live database, and compared with the confirmed writes."""
+"""The restore drill, which restores a backup into a separate namespace and compares it with the confirmed writes.
+
+The restored database is called the "copy". A "pin" records what the backup archive held at one moment.
+"""

@@ -1,4 +1,4 @@
-"""Waits until a copy takes a write, and tells a backup that fails from a cluster that hinders."""
+"""Waits until a restored copy accepts a write, and distinguishes a bad backup from a problem in the cluster."""
 
 from __future__ import annotations
 
@@ -22,10 +22,12 @@ from holdfast.stores.postgres.restore.server import Server
 from holdfast.stores.postgres.restore.way import CopyPlan, RestoreMethod
 from holdfast.verdicts.restore import Bounds, span
 
-_HINDERED_S = 90.0  # without a break, after which the wait ends as unknown: a volume or a node may come in less
-_SOONEST_S, _LATEST_S, _SHARE = 1.0, 10.0, 0.02  # between two looks, and that as a share of the time so far
-_MARKED = ",".join(map("=".join, COPY.items()))
-# What a server says that is not up yet. Any other error is the drill's own trouble, such as a wrong password.
+_MAX_BLOCKED_S = 90.0  # a copy that is blocked for longer is inconclusive; a volume or a node may appear in less
+_MIN_POLL_S = 1.0
+_MAX_POLL_S = 10.0
+_POLL_SHARE = 0.02  # the poll interval as a share of the elapsed time
+_COPY_SELECTOR = ",".join(map("=".join, COPY.items()))
+# The errors of a server that is still starting. Any other error is the drill's fault, such as a wrong password.
 _STARTING = re.compile(
     "refused|starting up|not yet accepting|not accepting|in recovery|shutting down|closed the connection|restarted"
     "|terminating connection"
@@ -42,7 +44,7 @@ _NO_CONNECTION = re.compile(
 
 @dataclass(slots=True)
 class Arrival:
-    """The time counts from the creation of the copy's objects, which marks it."""
+    """Measures the time from the creation of a restored copy's objects until it accepts a write."""
 
     world: World
     way: RestoreMethod
@@ -52,85 +54,101 @@ class Arrival:
     sql: SqlClient
     into_table: bool  # whether the account may write only to holdfast's table
     _marks: list[float] = field(default_factory=list)  # just before the creation, and just after it
-    _earlier: set[str] = field(default_factory=set)  # the uids of the Jobs and events that were there before
-    _last: Progress = field(default_factory=Progress)
-    _down: float = 0.0  # seconds after which it was last seen not to be up
-    _up: float = inf
-    _hindered: float = 0.0  # seconds in all
+    _existing_uids: set[str] = field(default_factory=set)  # the uids of the Jobs and events that were there before
+    _progress: Progress = field(default_factory=Progress)
+    _still_down_s: float = 0.0  # seconds until the last poll at which the copy was not yet writable
+    _writable_after_s: float = inf  # seconds until it accepted a write
+    _blocked_s: float = 0.0  # the total seconds for which the cluster or holdfast blocked it
 
     def mark(self, name: str) -> float:
+        """Record and return the current time. The injector calls this before and after it creates the copy."""
         del name
         if not self._marks:
-            self._earlier = {one["metadata"]["uid"] for kind in ("jobs", "events") for one in self._new(kind)}
+            existing = [*self._list_new("jobs"), *self._list_new("events")]
+            self._existing_uids = {body["metadata"]["uid"] for body in existing}
         self._marks.append(SYSTEM_CLOCK.now())
         return self._marks[-1]
 
     @property
     def server(self) -> Server:
-        return Server(self.sql, self._last.address, self.live.table)
+        """The restored copy's server."""
+        return Server(self.sql, self._progress.address, self.live.table)
 
     def wait(self, limit: float) -> Bounds:
-        """The time until it took a write, or as far as that is known after `limit`.
+        """Wait up to `limit` seconds for the copy to accept a write, and return bounds on how long it took.
 
-        Raises Broken when it has failed for good, and Unknown when the cluster or holdfast is in its way.
+        The upper bound is infinite after a timeout. Raise Broken if the restore has failed, and Unknown if the cluster
+        or holdfast blocks it.
         """
-        if self._last.hindered:  # an earlier step has given up
-            raise self._unknown()
-        unhindered = looked = SYSTEM_CLOCK.now()
-        while self._up == inf and self._down <= limit and not self._last.failed:
+        if self._progress.hindered:  # an earlier step has given up
+            raise self._blocked_error()
+        last_unblocked_at = last_poll_at = SYSTEM_CLOCK.now()
+        while self._writable_after_s == inf and self._still_down_s <= limit and not self._progress.failed:
             self.world.suite.check_lease()
             self.world.suite.stop.demand()
-            begun, self._last = SYSTEM_CLOCK.now(), self._look()
+            poll_started = SYSTEM_CLOCK.now()
+            self._progress = self._poll()
             now = SYSTEM_CLOCK.now()
-            if self._last.address:
-                self._up = now - self._marks[0]
+            if self._progress.address:
+                self._writable_after_s = now - self._marks[0]
                 break
-            self._down = begun - self._marks[1]
-            self._hindered += now - looked if self._last.hindered else 0.0
-            unhindered, looked = unhindered if self._last.hindered else now, now
-            if now - unhindered > _HINDERED_S * self.world.suite.settings.patience:
-                raise self._unknown()
-            SYSTEM_CLOCK.sleep(min(_LATEST_S, max(_SOONEST_S, _SHARE * self._down)))
-        if self._last.failed:
-            raise self._failed()
-        if self._up == inf and self._last.hindered:
-            raise self._unknown()
-        return Bounds(max(0.0, self._down - self._hindered), self._up)
+            self._still_down_s = poll_started - self._marks[1]
+            if self._progress.hindered:
+                self._blocked_s += now - last_poll_at
+            else:
+                last_unblocked_at = now
+            last_poll_at = now
+            if now - last_unblocked_at > _MAX_BLOCKED_S * self.world.suite.settings.patience:
+                raise self._blocked_error()
+            SYSTEM_CLOCK.sleep(min(_MAX_POLL_S, max(_MIN_POLL_S, _POLL_SHARE * self._still_down_s)))
+        if self._progress.failed:
+            raise self._failure_error()
+        if self._writable_after_s == inf and self._progress.hindered:
+            raise self._blocked_error()
+        return Bounds(max(0.0, self._still_down_s - self._blocked_s), self._writable_after_s)
 
-    def too_slow(self, took: Bounds, limit: float) -> Broken:
-        seen = f"it took {took}" if took.most < inf else f"after {span(took.least)} {self._last.waits}"
-        causes = self._causes() if took.most == inf else []
-        if took.most == inf and not causes:
-            seen += f"; {self._isolation}"
-        return broken(f"The restored copy does not answer within {span(limit)}", seen, causes or [rules.SLOW_FINDING])
+    def too_slow(self, duration: Bounds, limit: float) -> Broken:
+        """Return the error for a restore that exceeded `limit` seconds, with any causes from the copy's logs."""
+        observation = (
+            f"it took {duration}" if duration.most < inf else f"after {span(duration.least)} {self._progress.waits}"
+        )
+        causes = self._causes_from_logs() if duration.most == inf else []
+        if duration.most == inf and not causes:
+            observation += f"; {self._isolation_hint}"
+        headline = f"The restored copy was not ready within {span(limit)}"
+        return broken(headline, observation, causes or [rules.SLOW_FINDING])
 
-    def _failed(self) -> Broken:
-        if _NO_DATABASE.search(self._last.failed):
-            return broken(EMPTY, "", [rules.EMPTY.found(self._last.failed)])
-        if causes := self._causes():
-            sentence = EMPTY if causes[0].rule is rules.EMPTY else "The backup cannot be restored"
-            return broken(sentence, self._last.failed, causes)
-        cause = rules.NOT_RESTORED.found(self._last.failed)
-        return broken("The backup cannot be restored", self._isolation, [cause])
+    def _failure_error(self) -> Broken:
+        """Return the error for a restore that has failed, with any causes from the copy's logs."""
+        if _NO_DATABASE.search(self._progress.failed):
+            return broken(EMPTY, "", [rules.EMPTY.found(self._progress.failed)])
+        if causes := self._causes_from_logs():
+            headline = EMPTY if causes[0].rule is rules.EMPTY else "The backup cannot be restored"
+            return broken(headline, self._progress.failed, causes)
+        cause = rules.NOT_RESTORED.found(self._progress.failed)
+        return broken("The backup cannot be restored", self._isolation_hint, [cause])
 
     @property
-    def _isolation(self) -> str:
+    def _isolation_hint(self) -> str:
         """A hint for any failure without a known cause: a blocked client may hang or fail without a message."""
         return f"holdfast's NetworkPolicy {fence.NAME} restricts connections out of {self.fault.place}"
 
-    def _unknown(self) -> Unknown:
-        sentence = f"The copy in {self.fault.place} was hindered, so nothing is known of the backup."
-        return Unknown(Explanation(sentence, observations=[self._last.hindered]))
+    def _blocked_error(self) -> Unknown:
+        """Return the inconclusive result for a restore that the cluster or holdfast has blocked."""
+        headline = f"The restore in {self.fault.place} was blocked, so the backup was not tested."
+        return Unknown(Explanation(headline, observations=[self._progress.hindered]))
 
-    def _causes(self) -> list[Finding]:
+    def _causes_from_logs(self) -> list[Finding]:
         """Return the causes that the copy's logs name. Raises Unknown if they show a blocked connection."""
-        log = pods.logs_of(self.world.installation.cluster, self._pods())
+        log = pods.logs_of(self.world.installation.cluster, self._list_copy_pods())
         causes = list(self.way.why(log))
         if not causes and _NO_CONNECTION.search(log):
             raise Unknown(
                 Explanation(
-                    f"The restore could not open a connection, so the backup was not tested: {self._isolation}.",
-                    observations=[f"{self._last.failed or self._last.waits}, and a log reports an unreachable host"],
+                    f"The restore could not open a connection, so the backup was not tested: {self._isolation_hint}.",
+                    observations=[
+                        f"{self._progress.failed or self._progress.waits}, and a log reports an unreachable host"
+                    ],
                     remedies=[
                         "Open the path to the archive: with `manifest`, add a NetworkPolicy to the file. "
                         "The live database stays blocked, so restore into a server that the copy starts itself."
@@ -139,47 +157,54 @@ class Arrival:
             )
         return causes or rules.causes_in(log)
 
-    def _new(self, kind: str) -> list[Json]:
+    def _list_new(self, kind: str) -> list[Json]:
+        """List the Jobs or warning events in the copy's namespace that did not exist before the restore."""
         fields = "type=Warning" if kind == "events" else ""
-        found = self.world.installation.cluster.list(kind, self.fault.place, fields=fields)
-        return [one for one in found if one["metadata"]["uid"] not in self._earlier]
+        objects = self.world.installation.cluster.list(kind, self.fault.place, fields=fields)
+        return [body for body in objects if body["metadata"]["uid"] not in self._existing_uids]
 
-    def _pods(self) -> list[Json]:
+    def _list_copy_pods(self) -> list[Json]:
         return self.fault.pod_bodies(self.world.installation.cluster)
 
-    def _look(self) -> Progress:
-        """It has an address only if that has taken a write."""
+    def _poll(self) -> Progress:
+        """Return the restore's current state. Its `address` is set only if the copy has accepted a write."""
         try:
-            seen = pods.progress(self._pods(), self._new("jobs"), self._new("events"), self.plan.server)
-            if seen.address:
-                return self._written(seen)
-            return Progress(hindered=trouble) if (trouble := self._trouble_of_lent()) else seen
+            progress = pods.progress(
+                self._list_copy_pods(), self._list_new("jobs"), self._list_new("events"), self.plan.server
+            )
+            if progress.address:
+                return self._try_write(progress)
+            return Progress(hindered=problem) if (problem := self._check_helper_pods()) else progress
         except (ApiError, ObserverError) as error:
             return Progress(hindered=str(error))
 
-    def _trouble_of_lent(self) -> str:
-        """What serves the archive to the copy is holdfast's own."""
-        if not any(one["kind"] == "Pod" for one in self.plan.lent):
+    def _check_helper_pods(self) -> str:
+        """Return why holdfast's helper pod, which serves the backup to the copy, is failing, or an empty string."""
+        if not any(body["kind"] == "Pod" for body in self.plan.lent):
             return ""
-        lent = self.world.installation.cluster.list("pods", self.fault.home, _MARKED)
-        if lent and all(one["status"].get("phase") == "Succeeded" for one in lent):  # it has delivered
+        helpers = self.world.installation.cluster.list("pods", self.fault.home, _COPY_SELECTOR)
+        if helpers and all(pod["status"].get("phase") == "Succeeded" for pod in helpers):  # the transfer is done
             return ""
-        seen = pods.progress(lent, [], [], {})
-        return seen.hindered or seen.failed
+        progress = pods.progress(helpers, [], [], {})
+        return progress.hindered or progress.failed
 
-    def _written(self, seen: Progress) -> Progress:
-        copy, made_s = Server(self.sql, seen.address, self.live.table), SYSTEM_CLOCK.now() - self._marks[0]
+    def _try_write(self, progress: Progress) -> Progress:
+        """Try a write on the copy. Return `progress` if it succeeds, or else a state that says why it did not."""
+        copy, age_s = Server(self.sql, progress.address, self.live.table), SYSTEM_CLOCK.now() - self._marks[0]
         try:
-            mark = f"{self.world.traffic.ledger[-6:]}_{made_s:.0f}"
-            done = copy.write(self.live, made_s, mark, into_table=self.into_table)
+            mark = f"{self.world.traffic.ledger[-6:]}_{age_s:.0f}"
+            written = copy.write(self.live, age_s, mark, into_table=self.into_table)
         except SqlError as error:
-            said = error.error.splitlines()[0]
-            if error.host == seen.address:
-                if found := _NO_DATABASE.search(error.error):
-                    return Progress(failed=f"the restored copy is empty: {found[0]}")
-                shut = seen.probed and "refused" in error.error  # a wrong port, or a CNI plugin that rejects
-                if error.sqlstate == _READ_ONLY or (_STARTING.search(error.error) and not shut):
-                    return Progress(waits=f"it takes no write: {said}")
-                return Progress(hindered=f"holdfast cannot write to the copy: {said}")
-            return Progress(hindered=f"the live database cannot be told from the copy: {said}")
-        return seen if done else Progress(waits="it has not left recovery")
+            message = error.error.splitlines()[0]
+            if error.host == progress.address:
+                if match := _NO_DATABASE.search(error.error):
+                    return Progress(failed=f"the restored copy is empty: {match[0]}")
+                # A ready pod that refuses connections means a wrong port, or a CNI plugin that rejects them.
+                is_rejected = progress.probed and "refused" in error.error
+                if error.sqlstate == _READ_ONLY or (_STARTING.search(error.error) and not is_rejected):
+                    return Progress(waits=f"the copy does not accept writes: {message}")
+                return Progress(hindered=f"holdfast cannot write to the copy: {message}")
+            return Progress(
+                hindered=f"holdfast cannot query the live database to confirm that it is not the copy: {message}"
+            )
+        return progress if written else Progress(waits="the copy is still in recovery")

@@ -1,4 +1,7 @@
-"""When a CronJob runs. Kubernetes skips the hour that summer time leaves out, and runs twice in the one it repeats."""
+"""Computes when a CronJob runs.
+
+At a daylight saving change, Kubernetes skips the missing hour, and runs twice in the repeated one.
+"""
 
 from __future__ import annotations
 
@@ -9,8 +12,9 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from holdfast.base.errors import Unknown
 
-_HOUR, _YEARS = 3600, 2 * 366 * 86400  # in seconds; two, so that a yearly schedule runs twice
-_NAMED = {
+_HOUR_S = 3600
+_TWO_YEARS_S = 2 * 366 * 86400  # long enough for a yearly schedule to run twice
+_MACROS = {
     "@yearly": "0 0 1 1 *",
     "@annually": "0 0 1 1 *",
     "@monthly": "0 0 1 * *",
@@ -20,66 +24,76 @@ _NAMED = {
     "@hourly": "0 * * * *",
 }
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
-_WORDS = {one: number for number, one in enumerate(_MONTHS, 1)} | {
-    one: number for number, one in enumerate(("sun", "mon", "tue", "wed", "thu", "fri", "sat"))
-}
+_WEEKDAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
+_NUMBER_BY_NAME = {name: number for number, name in (*enumerate(_MONTHS, 1), *enumerate(_WEEKDAYS))}
 _RANGES = ((0, 59), (0, 23), (1, 31), (1, 12), (0, 6))
 
 
 def longest_gap(schedule: str, zone: str, now: datetime) -> float:
-    """Seconds between two runs at most, in the coming years. Raises Unknown for what cannot be read."""
-    runs = _runs(schedule, zone, now.timestamp())
+    """Return the most seconds between two runs in the next two years. Raise Unknown for an invalid schedule."""
+    runs = _run_times(schedule, zone, now.timestamp())
     return max((later - earlier for earlier, later in pairwise(runs)), default=math.inf)
 
 
 def due_before(schedule: str, zone: str, moment: datetime) -> datetime:
-    """When it was last due; for an `@every`, at the earliest. Raises Unknown."""
+    """Return the last scheduled time up to `moment`. Raise Unknown for an invalid schedule.
+
+    For an `@every` schedule, return the earliest time that it can have been.
+    """
     end = moment.timestamp()
-    runs = _runs(schedule, zone, end - _YEARS)
-    due = end - (runs[1] - runs[0]) if "@every" in schedule else max((one for one in runs if one <= end), default=0)
+    runs = _run_times(schedule, zone, end - _TWO_YEARS_S)
+    due = end - (runs[1] - runs[0]) if "@every" in schedule else max((run for run in runs if run <= end), default=0)
     return datetime.fromtimestamp(due, UTC)
 
 
-def _runs(schedule: str, zone: str, start: float) -> list[float]:
-    """Their moments in the years from `start`; of an `@every`, only two."""
+def _run_times(schedule: str, zone: str, start: float) -> list[float]:
+    """Return the Unix times of the runs in the two years from `start`. For `@every`, return only two."""
     if schedule.startswith(("TZ=", "CRON_TZ=")):
-        named, _, schedule = schedule.partition(" ")
-        zone = named.partition("=")[2]
+        prefix, _, schedule = schedule.partition(" ")
+        zone = prefix.partition("=")[2]
     try:
         if schedule.startswith("@every "):
-            return [start, start + _duration(schedule.removeprefix("@every "))]
-        fields, local = _NAMED.get(schedule, schedule).split(), UTC if zone == "UTC" else ZoneInfo(zone)
-        minutes, hours, days, months, weekdays = (_values(one, *its) for one, its in zip(fields, _RANGES, strict=True))
+            return [start, start + _parse_duration(schedule.removeprefix("@every "))]
+        fields = _MACROS.get(schedule, schedule).split()
+        timezone = UTC if zone == "UTC" else ZoneInfo(zone)
+        minutes, hours, days, months, weekdays = (
+            _expand_field(field, *limits) for field, limits in zip(fields, _RANGES, strict=True)
+        )
     except (ZoneInfoNotFoundError, ValueError) as error:
         raise Unknown(f'the schedule "{schedule}" in the time zone {zone} cannot be read: {error}') from error
-    # Where both the day of the month and that of the week are given, either will do.
-    both = all if {"*", "?", "*/1", "?/1"} & {*fields[2].split(","), *fields[4].split(",")} else any
-    first = int(datetime.fromtimestamp(start, local).replace(minute=0, second=0, microsecond=0).timestamp())
-    begun = ((hour, datetime.fromtimestamp(hour, local)) for hour in range(first, int(start) + _YEARS + 1, _HOUR))
-    return [
-        hour + 60 * minute
-        for hour, at in begun
-        if at.hour in hours and at.month in months and both((at.day in days, at.isoweekday() % 7 in weekdays))
-        for minute in minutes
-    ]
+    # If both the day of the month and the day of the week are restricted, cron runs when either matches.
+    has_wildcard_day = {"*", "?", "*/1", "?/1"} & {*fields[2].split(","), *fields[4].split(",")}
+    combine_days = all if has_wildcard_day else any
+    first_hour = int(datetime.fromtimestamp(start, timezone).replace(minute=0, second=0, microsecond=0).timestamp())
+    runs: list[float] = []
+    for hour_start in range(first_hour, int(start) + _TWO_YEARS_S + 1, _HOUR_S):
+        local = datetime.fromtimestamp(hour_start, timezone)
+        day_matches = combine_days((local.day in days, local.isoweekday() % 7 in weekdays))
+        if local.hour in hours and local.month in months and day_matches:
+            runs.extend(hour_start + 60 * minute for minute in minutes)
+    return runs
 
 
-def _values(field: str, lowest: int, highest: int) -> list[int]:
-    found = set[int]()
+def _expand_field(field: str, lowest: int, highest: int) -> list[int]:
+    """Return the sorted numbers that a cron field such as `1-5,*/10` matches."""
+    values = set[int]()
     for part in field.lower().split(","):
         ends, _, step = part.partition("/")
-        bounds = [lowest, highest] if ends in ("*", "?") else [int(_WORDS.get(one, one)) for one in ends.split("-")]
+        bounds = (
+            [lowest, highest] if ends in ("*", "?") else [int(_NUMBER_BY_NAME.get(end, end)) for end in ends.split("-")]
+        )
         last = highest if step and len(bounds) == 1 else bounds[-1]
-        found.update(range(bounds[0], last + 1, int(step or 1)))
-    return sorted(found)
+        values.update(range(bounds[0], last + 1, int(step or 1)))
+    return sorted(values)
 
 
-def _duration(text: str) -> float:
+def _parse_duration(text: str) -> float:
+    """Convert a duration such as `1h30m` to seconds."""
     units, seconds = {"h": 3600, "m": 60, "s": 1}, 0.0
     for unit, length in units.items():
         if unit in text:
             number, _, text = text.partition(unit)
             seconds += float(number) * length
     if text.strip():
-        raise ValueError("its unit is none of h, m and s")
+        raise ValueError("the unit must be h, m or s")
     return seconds

@@ -1,4 +1,4 @@
-"""The course of a restore drill: write, pin the archive, make the copy, wait for it, and compare."""
+"""Runs a restore drill: write test rows, record what the archive holds, restore it, and compare the copy."""
 
 from __future__ import annotations
 
@@ -38,27 +38,30 @@ from holdfast.stores.postgres.restore.way import WAYS, CopyPlan, Cycle, Pin, Res
 from holdfast.verdicts.ledger import compare
 from holdfast.verdicts.restore import Archived, Bounds, Verdict, loss, span
 
-_SAMPLE_S, _PIN_S = 1.0, 3.0  # between two samples, and two looks at the archive
-_SPARE_S = 900.0  # after the RTO, until the janitor removes the copy
-_AFTER_S = 240.0  # for which the writer may go on after the longest writing, until the moment is pinned
+_SAMPLE_INTERVAL_S = 1.0
+_ARCHIVE_POLL_S = 3.0
+_COPY_GRACE_S = 900.0  # the janitor removes the copy this long after the RTO
+_WRITER_GRACE_S = 240.0  # extra time for the writer, which must keep running until the archive is pinned
 
 
 def restore_of(database: AnyPostgres) -> Restore:
+    """Return the `restore` section of the database's profile entry. Raise Refusal if there is none."""
     if database.entry.restore is None:
-        sentence = f'The profile does not say how the backup of "{database.name}" is restored.'
+        message = f'The profile does not say how the backup of "{database.name}" is restored.'
         raise Refusal(
-            sentence, "Give it the key `restore`, or tag the scenario @needs.postgres.restore.", ExitCode.USAGE
+            message, "Give it the key `restore`, or tag the scenario @needs.postgres.restore.", ExitCode.USAGE
         )
     return database.entry.restore
 
 
 def way_of(database: AnyPostgres) -> RestoreMethod:
+    """Return the restore method that the profile configures for the database."""
     restore = restore_of(database)
     return WAYS[restore.key].open(database, restore.way)
 
 
 def hits(world: World, **_: object) -> Hits:
-    """What the restoring step does."""
+    """Declare what the restore step affects, for the safety guards: a new copy, and no live pod."""
     if (restore := postgres_of(world.installation).entry.restore) is None:
         return []
     target = f"no live pod: a copy by `{restore.key}` in {restore.namespace}, for up to {span(restore.rto_s)}"
@@ -66,158 +69,199 @@ def hits(world: World, **_: object) -> Hits:
 
 
 def rehearse(database: AnyPostgres) -> None:
-    """Raises the Refusal that the copy would meet, as far as that is known before the pin. It only reads."""
-    cluster, way = database.system.cluster, way_of(database)
+    """Run the restore's preflight checks, and raise Refusal if one fails. Nothing is created."""
+    cluster, method = database.system.cluster, way_of(database)
     check_place(cluster, database.system.namespace, restore_of(database).namespace)
-    if not (pin := way.pin()).missing and (pin.wal or pin.taken):
-        _fault(database, way.copy(pin, _name())).precheck(cluster)
+    if not (pin := method.pin()).missing and (pin.wal or pin.taken):
+        _copy_fault(database, method.copy(pin, _new_copy_name())).precheck(cluster)
 
 
 def obstacles(database: AnyPostgres) -> list[str]:
-    """The same for `profile check`, which lists no findings of a store that has an obstacle."""
+    """Return the problems that would prevent a restore drill, for `holdfast profile check`.
+
+    If there is one, the backup's findings are included, because the command then does not list them itself.
+    """
     try:
         if database.entry.restore:
             rehearse(database)
     except Refusal as refusal:
-        return [f"restore: {refusal}", *(f"restore: {one.line}" for one in risks(database))]
+        return [f"restore: {refusal}", *(f"restore: {finding.line}" for finding in risks(database))]
     return []
 
 
 def risks(database: AnyPostgres) -> Sequence[Finding]:
-    """What speaks against the promise without a drill."""
+    """Return the findings about missing, late or too infrequent backups that show without running a restore."""
     if restore := database.entry.restore:
-        with contextlib.suppress(ApiError, SqlError, Refusal, Unknown):  # the drill and `profile check` tell
-            way = way_of(database)
-            cycle, pin = way.cycle(), way.pin()
-            rare = [cycle.setting] if cycle.seconds > restore.rpo_s else []
-            return list(dict.fromkeys([*pin.missing, *pin.behind, *rare]))
+        with contextlib.suppress(ApiError, SqlError, Refusal, Unknown):  # the drill and `profile check` report these
+            method = way_of(database)
+            cycle, pin = method.cycle(), method.pin()
+            too_infrequent = [cycle.setting] if cycle.seconds > restore.rpo_s else []
+            return list(dict.fromkeys([*pin.missing, *pin.behind, *too_infrequent]))
     return []
 
 
 @dataclass(slots=True)
 class Drill:
-    """One scenario's drill."""
+    """The state of one scenario's restore drill."""
 
     world: World
     database: AnyPostgres
     restore: Restore
     way: RestoreMethod
     cycle: Cycle
-    segment_size: int  # 0: its backup is no WAL archive
+    segment_size: int  # of a WAL segment, in bytes; 0 if the backup is not a WAL archive
     samples: list[writing.Sample] = field(default_factory=list)
     live_tables: dict[str, TableStatistics] = field(default_factory=dict)  # when the drill began
 
     @classmethod
     def begin(cls, world: World) -> None:
-        """Writes for one cycle of the archive. Whatever would refuse the copy does so before."""
+        """Run the preflight checks, write test rows for one backup interval, and store the drill in `world`."""
         database = postgres_of(world.installation)
-        restore, way = restore_of(database), way_of(database)
+        restore, method = restore_of(database), way_of(database)
         injector(world)
         database.demand_access()
         rehearse(database)
-        drill = cls(world, database, restore, way, way.cycle(), 0 if way.pin().taken else wal.segment_size(database))
+        cycle = method.cycle()
+        segment_size = 0 if method.pin().taken else wal.segment_size(database)
+        drill = cls(world, database, restore, method, cycle, segment_size)
         live = Server(database.sql, database.leader_address, database.table)
         drill.live_tables = read_statistics(live, database.entry.tables)
-        traffic_guard.start_traffic(world, database.write_slowly(writing.LONGEST_S + _AFTER_S))
-        drill._write()
+        traffic_guard.start_traffic(world, database.write_slowly(writing.LONGEST_S + _WRITER_GRACE_S))
+        drill._write_until_archived()
         world.things.put(drill)
 
-    def _write(self) -> None:
-        guard, traffic, held = traffic_guard.guard_of(self.world), self.world.traffic, False
+    def _write_until_archived(self) -> None:
+        """Keep the writer running until the archive has had time to receive its rows, and sample its progress."""
+        guard = traffic_guard.guard_of(self.world)
+        traffic = self.world.traffic
+        is_archived = False
         traffic.run.wait_confirmed(1, DIRECT, self.world.suite.limits.warm_up, unless=lambda: bool(guard.braked()))
-        begun, look, absent_at = SYSTEM_CLOCK.now(), Deadline(0.0), self.world.installation.cluster.now()
-        while not writing.is_enough(SYSTEM_CLOCK.now() - begun, self.cycle.seconds, self.restore.rpo_s, held=held):
+        started = SYSTEM_CLOCK.now()
+        next_poll = Deadline(0.0)
+        absent_at = self.world.installation.cluster.now()  # the last time at which the archive had no test write
+        while not writing.is_enough(
+            SYSTEM_CLOCK.now() - started, self.cycle.seconds, self.restore.rpo_s, held=is_archived
+        ):
             self.world.suite.check_lease()
             self.world.suite.stop.demand()
             guard.demand_going()
-            with contextlib.suppress(ApiError, ObserverError, SqlError):  # the pin at the end does not
-                self._sample()
-                if look.over and not held:
-                    asked_at, pin = self.world.installation.cluster.now(), self.way.pin()
-                    held, look = self._archived(pin).surely > -inf, Deadline(_PIN_S)
-                    if held and pin.wal:
-                        self._add(writing.lag(self.samples, wal.end_of(pin.wal, self.segment_size), absent_at))
-                    absent_at = asked_at
-            SYSTEM_CLOCK.sleep(_SAMPLE_S)
+            with contextlib.suppress(ApiError, ObserverError, SqlError):  # `make_copy` raises these if they persist
+                self._record_sample()
+                if next_poll.over and not is_archived:
+                    polled_at = self.world.installation.cluster.now()
+                    pin = self.way.pin()
+                    is_archived = self._archived_writes(pin).surely > -inf
+                    next_poll = Deadline(_ARCHIVE_POLL_S)
+                    if is_archived and pin.wal:
+                        self._add_archive_lag(
+                            writing.lag(self.samples, wal.end_of(pin.wal, self.segment_size), absent_at)
+                        )
+                    absent_at = polled_at
+            SYSTEM_CLOCK.sleep(_SAMPLE_INTERVAL_S)
 
-    def _add(self, lag: float) -> None:
-        """The writing ends just after a late segment has arrived, at the best moment. The worst is a cycle later."""
+    def _add_archive_lag(self, lag: float) -> None:
+        """Add the measured delay of WAL archiving, in seconds, to the worst-case data loss.
+
+        Writing stops just after a late segment has arrived, which is the best case. The worst is one interval later.
+        """
         if lag and self.cycle.seconds <= self.restore.rpo_s:
             self.cycle = rules.delayed_cycle(self.cycle, lag)
 
-    def _sample(self) -> None:
+    def _record_sample(self) -> None:
+        """Record the latest committed test write, with the current WAL position and time."""
         self.samples.append(writing.sample(self.database, self.world.traffic.ledger, of_wal=bool(self.segment_size)))
 
-    def _archived(self, pin: Pin) -> Archived:
+    def _archived_writes(self, pin: Pin) -> Archived:
+        """Return which test writes are certainly, and which possibly, in the archive state `pin`."""
         return writing.archived(self.samples, pin, self.segment_size)
 
     def make_copy(self) -> None:
-        """Pins the archive, and creates the objects that restore it. It forces neither a backup nor a WAL switch."""
+        """Record what the archive holds now, and create the objects that restore it.
+
+        This forces neither a backup nor a WAL switch.
+        """
         world, traffic = self.world, self.world.traffic
         traffic_guard.guard_of(world).demand_going()
-        before, pin, after = traffic.run.mark("pin"), self.way.pin(), traffic.run.mark("pinned")
-        at = world.installation.cluster.now()
-        self._sample()
+        before = traffic.run.mark("pin")
+        pin = self.way.pin()
+        after = traffic.run.mark("pinned")
+        pinned_at = world.installation.cluster.now()
+        self._record_sample()
         traffic.stop()
-        traffic.step_results.invalid = True  # its marks are of no fault, so it has no downtime to publish
+        traffic.step_results.invalid = True  # these marks are not a fault, so there is no downtime to publish
         if pin.missing or not (pin.wal or pin.taken):
-            causes = [*pin.missing, *pin.behind, *([self.cycle.setting] * (self.cycle.seconds > self.restore.rpo_s))]
+            causes = [*pin.missing, *pin.behind]
+            if self.cycle.seconds > self.restore.rpo_s:
+                causes.append(self.cycle.setting)
             if not causes:
-                raise Unknown(f"The archive cannot be pinned: it has {pin.told}.")
+                raise Unknown(f"holdfast cannot determine what to restore: it found {pin.told}.")
             raise broken("There is no backup to restore", "", causes)
-        plan = self.way.copy(pin, _name())
+        plan = self.way.copy(pin, _new_copy_name())
         live = Server(self.database.own_sql, self.database.leader_address, self.database.table)
-        sql = self._client(plan, self.database.login(self.database.account))
+        sql = self._copy_client(plan, self.database.login(self.database.account))
         into_table = bool(self.database.entry.account.table_schema) and plan.account is None
-        arrival = Arrival(world, self.way, plan, _fault(self.database, plan), live, sql, into_table=into_table)
+        arrival = Arrival(world, self.way, plan, _copy_fault(self.database, plan), live, sql, into_table=into_table)
         injector(world).inject(arrival.fault, [arrival], [])
-        world.things.put(Pinned(self, pin, self._archived(pin), (before, after), at, arrival))
+        world.things.put(Pinned(self, pin, self._archived_writes(pin), (before, after), pinned_at, arrival))
 
-    def _client(self, plan: CopyPlan, usual: Account) -> SqlClient:
-        return SqlClient(self.world.installation.observer, plan.account or as_copy(usual), plan.port)
+    def _copy_client(self, plan: CopyPlan, live_account: Account) -> SqlClient:
+        """Return a SQL client for the restored copy, with the plan's account or else the live one."""
+        return SqlClient(self.world.installation.observer, plan.account or as_copy(live_account), plan.port)
 
     def reader(self, plan: CopyPlan) -> SqlClient:
-        """Reads the application's tables in the copy."""
-        return self._client(plan, self.database.login(self.world.installation.reader or self.database.account))
+        """Return the SQL client that reads the application's tables in the restored copy."""
+        return self._copy_client(plan, self.database.login(self.world.installation.reader or self.database.account))
 
 
 def as_copy(account: Account) -> Account:
-    """A live account for the copy, which is asked at its pod's address: no certificate is made out for that."""
+    """Return a live account's credentials for use on the restored copy, without server certificate verification.
+
+    The copy is reached by its pod's IP address, which no certificate includes.
+    """
     tls = {key: value for key, value in (account.tls or {}).items() if key in ("certificate", "key") and value}
     return Account(account.user, account.password, account.database, tls or None)
 
 
 @dataclass(frozen=True, slots=True)
 class Pinned:
-    """A drill whose copy has been created."""
+    """A restore drill whose copy has been created, and can now be checked against the RTO and the RPO."""
 
     drill: Drill
     pin: Pin
     archived: Archived
-    moment: tuple[float, float]  # on the writer's clock
-    at: datetime  # the same on the cluster's
+    moment: tuple[float, float]  # just before and just after the archive was pinned, on the writer's clock
+    at: datetime  # when the archive was pinned, on the cluster's clock
     arrival: Arrival
 
     def demand_in_time(self, limit: float | None = None) -> None:
-        """Raises Broken unless the copy takes a write within the limit, by default the profile's."""
+        """Raise Broken unless the restored copy accepts a write within `limit` seconds, by default the RTO."""
         rto = self.drill.restore.rto_s
         limit = rto if limit is None else limit
-        took = self.arrival.wait(min(limit, rto + _SPARE_S / 2))
-        RestoreFigure.of("time", took, limit, took.against(limit)).attach()
-        attach_figures([("Until the copy took a write", str(took), self.pin.told)])
-        if took.against(limit) == "broken":
-            raise self.arrival.too_slow(took, limit)
-        if took.against(limit) != "kept":
-            raise Unknown(f"The restore took {took}, so it is not known whether {span(limit)} is kept.")
+        duration = self.arrival.wait(min(limit, rto + _COPY_GRACE_S / 2))
+        RestoreFigure.of("time", duration, limit, duration.against(limit)).attach()
+        attach_figures([("Time until the copy accepted a write", str(duration), self.pin.told)])
+        if duration.against(limit) == "broken":
+            raise self.arrival.too_slow(duration, limit)
+        if duration.against(limit) != "kept":
+            raise Unknown(f"The restore took {duration}, which may or may not be within the limit of {span(limit)}.")
 
     def demand_contents(self, limit: float | None = None) -> None:
-        """Raises Broken unless the copy has what was confirmed until so long before the pin, and always would."""
+        """Raise Broken if the restore lost, or at worst could lose, more than `limit` seconds of confirmed writes.
+
+        The default limit is the profile's RPO.
+        """
         limit = self.drill.restore.rpo_s if limit is None else limit
-        if (took := self.arrival.wait(self.drill.restore.rto_s)).most == inf:
-            raise self.arrival.too_slow(took, self.drill.restore.rto_s)
-        restored = self._compared()
+        if (duration := self.arrival.wait(self.drill.restore.rto_s)).most == inf:
+            raise self.arrival.too_slow(duration, self.drill.restore.rto_s)
+        restored = self._compare_copy()
         error = restored.judge(limit)
-        verdict: Verdict = "kept" if error is None else "broken" if isinstance(error, Broken) else "not known"
+        verdict: Verdict
+        if error is None:
+            verdict = "kept"
+        elif isinstance(error, Broken):
+            verdict = "broken"
+        else:
+            verdict = "not known"
         figure = RestoreFigure.of("loss", restored.age, limit, verdict, restored.counted)
         figure = replace(figure, inferred_from=restored.age_inferred_from)
         figure.attach()
@@ -227,8 +271,8 @@ class Pinned:
         worst = "without limit" if restored.cycle.seconds == inf else span(restored.cycle.seconds)
         attach_figures(
             [
-                ("Age of the oldest write that it lacks", figure.value, restored.counted),
-                ("The same at the worst moment", mark_inferred(worst, "the settings"), restored.cycle.setting),
+                ("Age of the oldest missing write", figure.value, restored.counted),
+                ("Worst-case data loss", mark_inferred(worst, "the settings"), restored.cycle.setting),
                 ("Tables with rows", len(restored.copy.filled), f"{len(restored.live.filled)} in the live database"),
                 *((f"Rows of {table.name}", str(table), "") for table in restored.comparisons),
             ]
@@ -236,9 +280,12 @@ class Pinned:
         if error:
             raise error
 
-    def _compared(self) -> Restored:
+    def _compare_copy(self) -> Restored:
+        """Read the restored copy, and compare it with the confirmed writes and the live tables."""
         database, traffic, copy = self.drill.database, self.drill.world.traffic, self.arrival.server
-        attempts, rows, tables = traffic.attempts(DIRECT), copy.rows(traffic.ledger), database.entry.tables
+        attempts = traffic.attempts(DIRECT)
+        rows = copy.rows(traffic.ledger)
+        tables = database.entry.tables
         ledger = compare(attempts, rows, "the copy")
         live = Server(database.sql, database.leader_address, copy.table)
         copy_reader = Server(self.drill.reader(self.arrival.plan), copy.address, copy.table)
@@ -250,13 +297,17 @@ class Pinned:
             live.contents(tables, restored=False),
             copy_reader.contents(tables, restored=True),
             tables,
-            self._reach(copy),
+            self._estimate_backup_age(copy),
             compare_tables(live, copy_reader, self.drill.live_tables),
             self.at.timestamp(),
         )
 
-    def _reach(self, copy: Server) -> Bounds | None:
-        """A dump has nothing that was confirmed after it. Since a replayed commit there may have been no other."""
+    def _estimate_backup_age(self, copy: Server) -> Bounds | None:
+        """Return bounds on the age of the backup's data in seconds, or None if it cannot be determined.
+
+        For a dump, its Job's start and end give the bounds. Otherwise the last replayed commit gives only an upper
+        bound, because the database may have been idle since then.
+        """
         if self.pin.taken and not self.pin.claimed:
             ended = datetime.fromisoformat(self.pin.facts["finished"]) if "finished" in self.pin.facts else self.at
             return Bounds((self.at - ended).total_seconds() - 1, (self.at - self.pin.taken).total_seconds() + 1)
@@ -266,15 +317,27 @@ class Pinned:
         return Bounds(0.0, (self.at - replayed).total_seconds() + 1)
 
 
-def _fault(database: AnyPostgres, plan: CopyPlan) -> Copy:
-    restore, selector = restore_of(database), database.entry.selector
-    live = dict(one.split("=", 1) for one in selector.split(",") if one.count("=") == 1 and "!" not in one)
+def _copy_fault(database: AnyPostgres, plan: CopyPlan) -> Copy:
+    """Return the fault that creates the restored copy, isolates it from the live database, and removes it again."""
+    restore = restore_of(database)
+    terms = database.entry.selector.split(",")
+    live_labels = dict(term.split("=", 1) for term in terms if term.count("=") == 1 and "!" not in term)
     ports = sorted({plan.port, database.port})
-    place = (database.system.namespace, restore.namespace)
-    outside = database.addresses() if isinstance(database, OutsideStore) else []
-    within = restore.rto_s + _SPARE_S
-    return Copy(*place, plan.objects, within, ports, plan.egress, plan.ingress, plan.lent, live, outside)
+    external_addresses = database.addresses() if isinstance(database, OutsideStore) else []
+    lifetime_s = restore.rto_s + _COPY_GRACE_S
+    return Copy(
+        database.system.namespace,
+        restore.namespace,
+        plan.objects,
+        lifetime_s,
+        ports,
+        plan.egress,
+        plan.ingress,
+        plan.lent,
+        live_labels,
+        external_addresses,
+    )
 
 
-def _name() -> str:
+def _new_copy_name() -> str:
     return f"holdfast-copy-{secrets.token_hex(3)}"

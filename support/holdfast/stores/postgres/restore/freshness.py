@@ -96,7 +96,7 @@ def find_shortfalls(
     # One small table among many may well have been filled since the backup.
     if named or 2 * sum(table.live_rows for table in much_smaller) > sum(table.live_rows for table in tables):
         for table in much_smaller:
-            shortfalls.append(Shortfall(table, f"{table}, and nothing shows that the others came after the backup"))
+            shortfalls.append(Shortfall(table, f"{table}, and nothing shows that the rest were added after the backup"))
     return sorted(shortfalls, key=lambda shortfall: -shortfall.proven_age)
 
 
@@ -109,6 +109,7 @@ def _was_larger_before(table: TableComparison, backup_at: float) -> bool:
 
 
 def _is_much_smaller(table: TableComparison) -> bool:
+    """Return whether the copy has only a small share of the live table's rows. Queues and caches are exempt."""
     if table.removed_rows >= table.live_rows:  # a queue or a cache, whose size says nothing
         return False
     missing = table.live_rows - table.copy_rows

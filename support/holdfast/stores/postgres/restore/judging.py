@@ -20,28 +20,29 @@ EMPTY = "The restored copy is empty"
 WHY = "Why"  # the label of the evidence for a verdict
 
 
-def broken(sentence: str, seen: str, causes: Sequence[Finding]) -> Broken:
+def broken(headline: str, observation: str, causes: Sequence[Finding]) -> Broken:
     """Return the error for a broken promise, with its causes and their fixes."""
     evidence = _as_evidence(dict.fromkeys(cause.text for cause in causes))
-    observations = [seen] if seen else []
+    observations = [observation] if observation else []
     advice = Advice(changes_of(causes))
     return Broken(
-        Explanation(f"{sentence}.", observations=observations, details=evidence, findings=causes, advice=advice)
+        Explanation(f"{headline}.", observations=observations, details=evidence, findings=causes, advice=advice)
     )
 
 
 def _as_evidence(texts: Iterable[str]) -> list[Detail]:
+    """Return each text as a "Why" line of a failure message."""
     return [Detail(WHY, text) for text in texts]
 
 
 @dataclass(frozen=True, slots=True)
 class Restored:
-    """All that is known of a copy that has taken a write."""
+    """The comparison of a restored copy with the test writes and the live database."""
 
     pin: Pin
     cycle: Cycle
     loss: Loss
-    damaged: int  # of the writer's rows: there twice, or changed
+    damaged: int  # the number of test rows that are duplicated or changed
     live: Contents
     copy: Contents
     tables: Collection[str]  # that the profile names
@@ -57,7 +58,7 @@ class Restored:
         if backup_age == inf:
             return []
         return find_shortfalls(
-            self.comparisons, self.pinned_at, backup_age, named=named, has_test_writes=self._has_ours
+            self.comparisons, self.pinned_at, backup_age, named=named, has_test_writes=self._has_test_writes
         )
 
     @property
@@ -78,41 +79,48 @@ class Restored:
 
     @property
     def _backup_age(self) -> Bounds:
-        """The loss according to the test writes, or else to the time of the backup."""
-        own = self.loss.age
-        if own.most < inf or self.reach is None or self.loss.withheld:
-            return own
-        return Bounds(max(own.least, self.reach.least), max(own.least, self.reach.most))
+        """The seconds of data that the restore lost, according to the test writes, or else to the time of
+        the backup.
+        """
+        measured = self.loss.age
+        if measured.most < inf or self.reach is None or self.loss.withheld:
+            return measured
+        return Bounds(max(measured.least, self.reach.least), max(measured.least, self.reach.most))
 
     @property
     def counted(self) -> str:
-        late = (
-            f" (counting {self.loss.late} that it has, which were not surely archived in time)"
-            if self.loss.late
-            else ""
-        )
-        return f"it lacks {self.loss.lost} of {self.loss.confirmed} test writes{late}"
+        """A message with the number of test writes that the restored copy lacks."""
+        message = f"the copy lacks {self.loss.lost} of {self.loss.confirmed} test writes"
+        if self.loss.late:
+            message += f" (including {self.loss.late} that it has, but that may have been archived too late to count)"
+        return message
 
     def judge(self, rpo: float) -> Broken | Unknown | None:
-        """None when the promise is kept."""
-        seen = f"restored was {self.pin.told}; {self.counted}"
-        for sentence, cause in self._defects():
-            return broken(sentence, seen, [cause])
+        """Return the error to raise unless the copy is intact and lost at most `rpo` seconds of data, or else None."""
+        observation = f"holdfast restored {self.pin.told}; {self.counted}"
+        for headline, cause in self._find_defects():
+            return broken(headline, observation, [cause])
         for shortfall in self.shortfalls:
             for cause in rules.detect_old_data(shortfall, rpo):
-                sentence = f"The backup lacks data that is more than {span(shortfall.proven_age)} old"
-                return broken(f"{sentence}. The limit is {span(rpo)}", seen, [cause])
-        too_rare = [self.cycle.setting] if self.cycle.seconds > rpo else []
+                headline = f"The backup lacks data that is more than {span(shortfall.proven_age)} old"
+                return broken(f"{headline}. The limit is {span(rpo)}", observation, [cause])
+        too_infrequent = [self.cycle.setting] if self.cycle.seconds > rpo else []
         if self.age.against(rpo) == "broken":
-            sentence = f"The backup lacks what was confirmed {span(self.age.least)} before; promised is {span(rpo)}"
-            return broken(sentence, seen, [*self.pin.behind, *too_rare] or [rules.unexplained_lag(self.cycle)])
-        if too_rare:
-            worst = "without limit" if self.cycle.seconds == inf else f"for {span(self.cycle.seconds)}"
-            sentence = f"Confirmed data can stay out of the backup {worst}; promised is {span(rpo)}"
-            return broken(sentence, f"this time the loss was {self.age}, by luck of the moment; {seen}", too_rare)
-        return self._suspicion(seen) or self._doubt(rpo, seen)
+            headline = (
+                f"The backup lacks data that was confirmed {span(self.age.least)} earlier. The limit is {span(rpo)}"
+            )
+            return broken(
+                headline, observation, [*self.pin.behind, *too_infrequent] or [rules.unexplained_lag(self.cycle)]
+            )
+        if too_infrequent:
+            worst = "indefinitely" if self.cycle.seconds == inf else f"for {span(self.cycle.seconds)}"
+            headline = f"Confirmed data can stay out of the backup {worst}. The limit is {span(rpo)}"
+            return broken(
+                headline, f"this time the loss was {self.age}, thanks to lucky timing; {observation}", too_infrequent
+            )
+        return self._check_stale_data(observation) or self._check_evidence(rpo, observation)
 
-    def _suspicion(self, seen: str) -> Unknown | None:
+    def _check_stale_data(self, observation: str) -> Unknown | None:
         """Return an inconclusive result if the copy has less of the team's data than its age explains."""
         shortfalls = self.shortfalls
         if not shortfalls:
@@ -127,45 +135,52 @@ class Restored:
             remedy += f" With SELECT on {', '.join(unreadable)}, holdfast can also look for the missing rows' dates."
         headline = "The backup may hold old data: the copy lacks more of the live rows than its age explains."
         evidence = _as_evidence(shortfall.evidence for shortfall in shortfalls)
-        return Unknown(Explanation(headline, observations=[seen], details=evidence, remedies=[remedy]))
+        return Unknown(Explanation(headline, observations=[observation], details=evidence, remedies=[remedy]))
 
-    def _doubt(self, rpo: float, seen: str) -> Unknown | None:
-        """Return an inconclusive result if the copy proves too little.
+    def _check_evidence(self, rpo: float, observation: str) -> Unknown | None:
+        """Return an inconclusive result if there is too little evidence that the RPO is met, or else None.
 
-        An RPO may be too long to wait for, and an archive that has stalled would break it later.
+        The RPO may be longer than the drill can wait, and an archive that has stalled would exceed it later.
         """
-        stalled = not self._has_ours and self.loss.age.least > self.cycle.seconds
+        stalled = not self._has_test_writes and self.loss.age.least > self.cycle.seconds
         if stalled or self.age.against(rpo) != "kept":
-            stall = f"The backup got nothing for {span(self.loss.age.least)}, although {self.cycle.setting.text}"
-            sentence = stall if stalled else f"The loss is {self.age}"
-            headline = f"{sentence}, so it is not known whether {span(rpo)} is kept."
+            if stalled:
+                reason = (
+                    f"The backup received no data for {span(self.loss.age.least)}, although {self.cycle.setting.text}"
+                )
+            else:
+                reason = f"The data loss is {self.age}"
+            headline = f"{reason}, so the limit of {span(rpo)} may or may not be met."
             evidence = _as_evidence(finding.text for finding in self.pin.behind)
-            return Unknown(Explanation(headline, observations=[seen], details=evidence, findings=self.pin.behind))
-        if not (self.copy.filled or self._has_ours):
+            return Unknown(
+                Explanation(headline, observations=[observation], details=evidence, findings=self.pin.behind)
+            )
+        if not (self.copy.filled or self._has_test_writes):
             return Unknown(
                 Explanation(
                     "The copy has no data, and neither has the live database, so nothing could be compared.",
                     remedies=["Name the application's database in the profile's `account`."],
                 )
             )
-        lacking = self.live.filled - self.copy.filled
-        if not self.tables and 2 * len(lacking) > len(self.live.filled):
+        unfilled = self.live.filled - self.copy.filled
+        if not self.tables and 2 * len(unfilled) > len(self.live.filled):
             return Unknown(
                 Explanation(
-                    f"The copy has no rows in {len(lacking)} of the {len(self.live.filled)} tables that have some "
-                    "in the live database, so the backup may be of another database, or of a part.",
+                    f"The copy has no rows in {len(unfilled)} of the {len(self.live.filled)} tables that have some "
+                    "in the live database, so the backup may be partial, or of another database.",
                     remedies=["Name the tables that it must have in the profile's `tables`."],
                 )
             )
         return None
 
     @property
-    def _has_ours(self) -> bool:
+    def _has_test_writes(self) -> bool:
+        """Whether the restored copy has at least one of the drill's test writes."""
         return self.loss.lost - self.loss.late < self.loss.confirmed
 
-    def _defects(self) -> Iterator[tuple[str, Finding]]:
+    def _find_defects(self) -> Iterator[tuple[str, Finding]]:
         """Yield the headline and the finding of each defect that no limit excuses, the gravest first."""
-        lacks_all_test_writes = bool(self.loss.withheld) and not self._has_ours
+        lacks_all_test_writes = bool(self.loss.withheld) and not self._has_test_writes
         for finding in rules.detect_empty_copy(self.copy, self.live, lacks_all_test_writes=lacks_all_test_writes):
             yield EMPTY, finding
         for finding in rules.detect_missing_tables(self.copy, self.live, self.tables):

@@ -1,4 +1,4 @@
-"""What the pods, Jobs and logs of a copy say of its progress, and whose fault it is when there is none."""
+"""Derives a restore's progress from its pods, Jobs and events, and whether the backup or the cluster is at fault."""
 
 from __future__ import annotations
 
@@ -10,132 +10,175 @@ from dataclasses import dataclass
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.workloads import is_ready
 
-_ATTEMPTS = 3  # crashes of a container, or failed pods of a Job, after which it will not get better
-_LINES, _LOGS = 200, 8  # of each log; logs
-_USUAL = ("ContainerCreating", "PodInitializing", "CrashLoopBackOff")  # reasons for which a container waits
+_MAX_ATTEMPTS = 3  # container crashes, or failed pods of a Job, after which the restore counts as failed
+_LOG_LINES = 200
+_MAX_LOGS = 8
+_NORMAL_WAITING_REASONS = ("ContainerCreating", "PodInitializing", "CrashLoopBackOff")
 _BAD_EVENTS = ("FailedCreate", "FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox", "ProvisioningFailed")
-_SAID = 2000  # characters of what the cluster says
+_MAX_MESSAGE_LENGTH = 2000
 
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """One look at a copy."""
+    """The state of a restore at one poll."""
 
-    address: str = ""  # of its server, once that may be asked
-    waits: str = ""  # why it may not
-    failed: str = ""  # what has failed for good
-    hindered: str = ""  # what the cluster withholds, which says nothing of the backup
+    address: str = ""  # the server's IP address, once it is ready for queries
+    waits: str = ""  # why it is not ready yet
+    failed: str = ""  # what has failed permanently
+    hindered: str = ""  # a problem in the cluster, which says nothing about the backup
     probed: bool = False  # whether a readiness probe says that the server listens
 
 
 def progress(pods: Sequence[Json], jobs: Sequence[Json], events: Sequence[Json], server: Mapping[str, str]) -> Progress:
-    """`events`: the warnings since the copy was made."""
-    if hindered := next((why for pod in pods for why in _hindrances(pod, events)), ""):
-        return Progress(hindered=hindered)
-    if failed := next(_failures(pods, jobs, server), ""):
-        return Progress(failed=failed)
+    """Return whether a restore is ready, still running, failed or blocked by the cluster.
+
+    `events` are the warnings since the restore began, and `server` has the labels of the database's pod.
+    """
+    for pod in pods:
+        if problem := next(_find_cluster_problems(pod, events), ""):
+            return Progress(hindered=problem)
+    if failure := next(_find_failures(pods, jobs, server), ""):
+        return Progress(failed=failure)
     servers = [pod for pod in pods if _is_server(pod, server)]
-    own = {_job_of(pod) for pod in servers}
-    working = [_name(job) for job in jobs if _name(job) not in own and not _condition(job, "Complete")]
+    server_jobs = {_job_of(pod) for pod in servers}
+    running_jobs = [
+        _name(job) for job in jobs if _name(job) not in server_jobs and not _find_condition(job, "Complete")
+    ]
     ready = [pod for pod in servers if is_ready(pod) and pod["status"].get("podIP")]
-    if ready and not working:
+    if ready and not running_jobs:
         first = min(ready, key=_name)
-        probed = any("readinessProbe" in one for one in first.get("spec", {}).get("containers", []))
-        return Progress(first["status"]["podIP"], probed=probed)
-    for event in (one for one in events if one.get("reason") == "FailedCreate"):
+        has_probe = any("readinessProbe" in container for container in first.get("spec", {}).get("containers", []))
+        return Progress(first["status"]["podIP"], probed=has_probe)
+    for event in events:
+        if event.get("reason") != "FailedCreate":
+            continue
         if not any(_name(pod).startswith(event["involvedObject"]["name"]) for pod in pods):
-            return Progress(hindered=_told(event))
+            return Progress(hindered=_describe_event(event))
     if not pods:
         return Progress(hindered="no pod was created")
-    if working or servers:
-        return Progress(waits=f"the Job {working[0]} runs" if working else f"{_name(servers[0])} is not ready")
-    if any(pod["status"].get("phase") in ("Pending", "Running") and not is_ready(pod) for pod in pods) or not any(
-        map(is_ready, pods)
-    ):
-        return Progress(waits="its server has not started")
-    return Progress(hindered=f"no pod has the server's labels {','.join(map('='.join, server.items()))}")
+    if running_jobs:
+        return Progress(waits=f"the Job {running_jobs[0]} is still running")
+    if servers:
+        return Progress(waits=f"{_name(servers[0])} is not ready")
+    is_starting = any(pod["status"].get("phase") in ("Pending", "Running") and not is_ready(pod) for pod in pods)
+    if is_starting or not any(map(is_ready, pods)):
+        return Progress(waits="the copy's server has not started")
+    selector = ",".join(map("=".join, server.items()))
+    return Progress(hindered=f"no pod has the server's labels {selector}")
 
 
 def logs_of(cluster: Cluster, pods: Sequence[Json]) -> str:
-    """Termination messages and the ends of logs, for `rules.causes_in` and for a way. Never attach them."""
-    states = [(pod, one) for pod in pods for one in _containers(pod)]
-    found = [_ended(one).get("message", "") for _, one in states]
-    for pod, one in sorted(states, key=lambda pair: not _ended(pair[1]).get("exitCode"))[:_LOGS]:
-        for previous in (False, True) if one.get("restartCount") else (False,):
-            with contextlib.suppress(ApiError):
-                place = (pod["metadata"]["namespace"], _name(pod), one["name"])
-                found.append(cluster.logs(*place, previous=previous, tail=_LINES))
-    return "\n".join(filter(None, found))
+    """Return the pods' termination messages and the ends of their logs, to search for the cause of a failure.
 
-
-def _hindrances(pod: Json, events: Sequence[Json]) -> Iterator[str]:
-    name, status = _name(pod), pod.get("status", {})
-    if status.get("reason") or _condition(pod, "DisruptionTarget"):
-        yield f"the cluster has ended {name} ({status.get('reason') or 'preempted or evicted'})"
-    if unplaced := _condition(pod, "PodScheduled", "False"):
-        yield f"no node takes {name}: {unplaced.get('message', '')[:_SAID]}"
-    for one in _containers(pod):
-        waiting = one.get("state", {}).get("waiting") or {}
-        if waiting.get("reason", _USUAL[0]) not in _USUAL:
-            yield f"{name} cannot start: {waiting['reason']} {waiting.get('message', '')[:_SAID]}".strip()
-        if _ended(one).get("reason") in ("OOMKilled", "StartError") and "running" not in one.get("state", {}):
-            yield f"the container {one['name']} of {name} ended with {_ended(one)['reason']}"
-    if status.get("phase") == "Pending" and all("waiting" in one.get("state", {}) for one in _containers(pod)):
-        own = (one for one in events if one["involvedObject"].get("name") == name)
-        begun = any(one.get("restartCount") for one in _containers(pod))
-        yield from (_told(one) for one in own if one.get("reason") in _BAD_EVENTS and not begun)
-
-
-def _failures(pods: Sequence[Json], jobs: Sequence[Json], server: Mapping[str, str]) -> Iterator[str]:
-    over = [pod for pod in pods if pod.get("status", {}).get("phase") == "Failed"]
-    tried = Counter(map(_job_of, over))
-    for job in jobs:
-        if not _condition(job, "Complete") and (_condition(job, "Failed") or tried[_name(job)] >= _ATTEMPTS):
-            yield f"the Job {_name(job)} has failed" + _codes([pod for pod in over if _job_of(pod) == _name(job)][-1:])
+    Never attach the result to a report, because logs may contain rows of the database.
+    """
+    containers: list[tuple[Json, Json]] = []
     for pod in pods:
-        if pod in over and not _job_of(pod):
-            yield f"{_name(pod)} has failed{_codes([pod])}"
+        containers.extend((pod, container) for container in _container_statuses(pod))
+    texts = [_termination(container).get("message", "") for _, container in containers]
+    failed_first = sorted(containers, key=lambda pair: not _termination(pair[1]).get("exitCode"))
+    for pod, container in failed_first[:_MAX_LOGS]:
+        for previous in (False, True) if container.get("restartCount") else (False,):
+            with contextlib.suppress(ApiError):
+                namespace = pod["metadata"]["namespace"]
+                texts.append(cluster.logs(namespace, _name(pod), container["name"], previous=previous, tail=_LOG_LINES))
+    return "\n".join(filter(None, texts))
+
+
+def _find_cluster_problems(pod: Json, events: Sequence[Json]) -> Iterator[str]:
+    """Yield a message for each problem of a pod that is not the backup's fault, such as scheduling or image pulls."""
+    name, status = _name(pod), pod.get("status", {})
+    if status.get("reason") or _find_condition(pod, "DisruptionTarget"):
+        yield f"the cluster has terminated {name} ({status.get('reason') or 'preempted or evicted'})"
+    if unscheduled := _find_condition(pod, "PodScheduled", "False"):
+        yield f"{name} cannot be scheduled: {unscheduled.get('message', '')[:_MAX_MESSAGE_LENGTH]}"
+    for container in _container_statuses(pod):
+        waiting = container.get("state", {}).get("waiting") or {}
+        if waiting.get("reason", _NORMAL_WAITING_REASONS[0]) not in _NORMAL_WAITING_REASONS:
+            yield f"{name} cannot start: {waiting['reason']} {waiting.get('message', '')[:_MAX_MESSAGE_LENGTH]}".strip()
+        if _termination(container).get("reason") in ("OOMKilled", "StartError") and "running" not in container.get(
+            "state", {}
+        ):
+            yield f"the container {container['name']} of {name} ended with {_termination(container)['reason']}"
+    if status.get("phase") == "Pending" and all(
+        "waiting" in container.get("state", {}) for container in _container_statuses(pod)
+    ):
+        has_restarted = any(container.get("restartCount") for container in _container_statuses(pod))
+        for event in events:
+            if event["involvedObject"].get("name") == name and event.get("reason") in _BAD_EVENTS and not has_restarted:
+                yield _describe_event(event)
+
+
+def _find_failures(pods: Sequence[Json], jobs: Sequence[Json], server: Mapping[str, str]) -> Iterator[str]:
+    """Yield a message for each Job or pod of the restore that has failed permanently."""
+    failed_pods = [pod for pod in pods if pod.get("status", {}).get("phase") == "Failed"]
+    failures_by_job = Counter(map(_job_of, failed_pods))
+    for job in jobs:
+        if not _find_condition(job, "Complete") and (
+            _find_condition(job, "Failed") or failures_by_job[_name(job)] >= _MAX_ATTEMPTS
+        ):
+            job_pods = [pod for pod in failed_pods if _job_of(pod) == _name(job)]
+            yield f"the Job {_name(job)} has failed{_describe_exit(job_pods[-1:])}"
+    for pod in pods:
+        if pod in failed_pods and not _job_of(pod):
+            yield f"{_name(pod)} has failed{_describe_exit([pod])}"
         if pod.get("status", {}).get("phase") == "Succeeded" and _is_server(pod, server) and not _job_of(pod):
-            yield f"its server {_name(pod)} has ended"
-        if any(one.get("restartCount", 0) >= _ATTEMPTS - 1 and _is_down(one) for one in _containers(pod)):
-            yield f"{_name(pod)} crashes again and again{_codes([pod])}"
+            yield f"the copy's server {_name(pod)} has exited"
+        if any(
+            container.get("restartCount", 0) >= _MAX_ATTEMPTS - 1 and _is_down(container)
+            for container in _container_statuses(pod)
+        ):
+            yield f"{_name(pod)} keeps crashing{_describe_exit([pod])}"
 
 
 def _is_down(container: Json) -> bool:
+    """Return whether a container is neither running nor successfully completed."""
     state = container.get("state", {})
     return "running" not in state and state.get("terminated", {}).get("exitCode") != 0
 
 
-def _codes(pods: Sequence[Json]) -> str:
-    ended = ((one["name"], _ended(one).get("exitCode")) for pod in pods for one in _containers(pod))
-    return next((f" ({name} exited with {code})" for name, code in ended if code), "")
+def _describe_exit(pods: Sequence[Json]) -> str:
+    """Return " (<container> exited with <code>)" for the first container that failed, or an empty string."""
+    for pod in pods:
+        for container in _container_statuses(pod):
+            if code := _termination(container).get("exitCode"):
+                return f" ({container['name']} exited with {code})"
+    return ""
 
 
-def _containers(pod: Json) -> list[Json]:
+def _container_statuses(pod: Json) -> list[Json]:
+    """Return the statuses of a pod's init containers and regular containers."""
     status = pod.get("status", {})
     return [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]
 
 
-def _ended(container: Json) -> Json:
+def _termination(container: Json) -> Json:
+    """Return a container's current or last `terminated` state, or an empty dict."""
     return container.get("state", {}).get("terminated") or container.get("lastState", {}).get("terminated") or {}
 
 
-def _condition(body: Json, kind: str, status: str = "True") -> Json:
+def _find_condition(body: Json, kind: str, status: str = "True") -> Json:
+    """Return an object's condition of this type and status, or an empty dict."""
     conditions = body.get("status", {}).get("conditions") or []
-    return next((one for one in conditions if (one["type"], one["status"]) == (kind, status)), {})
+    return next(
+        (condition for condition in conditions if (condition["type"], condition["status"]) == (kind, status)), {}
+    )
 
 
-def _is_server(pod: Json, server: Mapping[str, str]) -> bool:
-    return bool(server.items() <= (pod["metadata"].get("labels") or {}).items())
+def _is_server(pod: Json, labels: Mapping[str, str]) -> bool:
+    """Return whether the pod has all the labels of the restored database's server."""
+    return bool(labels.items() <= (pod["metadata"].get("labels") or {}).items())
 
 
 def _job_of(pod: Json) -> str:
-    return next((one["name"] for one in pod["metadata"].get("ownerReferences", []) if one["kind"] == "Job"), "")
+    """Return the name of the Job that owns the pod, or an empty string."""
+    return next((owner["name"] for owner in pod["metadata"].get("ownerReferences", []) if owner["kind"] == "Job"), "")
 
 
 def _name(body: Json) -> str:
+    """Return the name of a Kubernetes object."""
     return str(body["metadata"]["name"])
 
 
-def _told(event: Json) -> str:
-    return f"{event['involvedObject']['name']}: {event['reason']} {event.get('message', '')[:_SAID]}"
+def _describe_event(event: Json) -> str:
+    return f"{event['involvedObject']['name']}: {event['reason']} {event.get('message', '')[:_MAX_MESSAGE_LENGTH]}"

@@ -30,13 +30,13 @@ RARE_WAL = Rule(
 NOT_ARCHIVED = Rule(
     "postgres-wal-not-archived",
     summary="the archiving of WAL is off, or fails",
-    fix="Set `archive_mode = on`, and mend `archive_command`: the server's log has its error.",
+    fix="Set `archive_mode = on`, and fix `archive_command`: the server's log has its error.",
     promises=(PROMISE,),
 )
 LATE = Rule(
     "postgres-archive-late",
     summary="the archive is further behind than its settings allow",
-    fix="Find out what delays the backups or the archiving of WAL: their logs tell.",
+    fix="Check the logs of the backups and of WAL archiving to find out what delays them.",
     promises=(PROMISE,),
 )
 ARCHIVING_OFF_FINDING = NOT_ARCHIVED.found("archive_mode is off")
@@ -52,12 +52,12 @@ def archiving_cycle(archive_mode: str, archive_timeout_s: float) -> Cycle:
 
 
 def detect_failing_archiver(failing_segment: str | None) -> list[Finding]:
-    """Check the segment that pg_stat_archiver reports as failed since its last success."""
+    """Return a finding if pg_stat_archiver reports a segment that has failed since its last success."""
     return [NOT_ARCHIVED.found(f"archive_command fails for {failing_segment}")] if failing_segment else []
 
 
 def delayed_cycle(cycle: Cycle, lag_s: float) -> Cycle:
-    """Return the cycle, extended by the measured time that WAL takes to reach the archive."""
+    """Return the worst-case data loss, extended by the measured time that WAL takes to reach the archive."""
     text = f"WAL takes at least {span(lag_s)} to reach the archive, and {cycle.setting.text}"
     return Cycle(cycle.seconds + lag_s, LATE.found(text))
 
@@ -72,7 +72,7 @@ def unexplained_lag(cycle: Cycle) -> Finding:
 RARE_BACKUP = Rule(
     "postgres-backup-rare",
     summary="backups are suspended, or too rare for the promised loss",
-    fix="Run the CronJob more often than the promised loss, and not suspended; or archive the WAL.",
+    fix="Make sure that the CronJob is not suspended and runs more often than the RPO, or archive the WAL.",
     promises=(PROMISE,),
 )
 NO_BACKUP = Rule(
@@ -84,16 +84,16 @@ NO_BACKUP = Rule(
 
 
 def suspended_cycle(cronjob: str) -> Cycle:
-    """Return the endless cycle of a suspended CronJob."""
+    """Return the worst-case data loss of a suspended CronJob, which is unlimited."""
     return Cycle(math.inf, RARE_BACKUP.found(f"the CronJob {cronjob} is suspended"))
 
 
 def scheduled_cycle(cronjob: str, schedule: str, gap_s: float, backup_s: float | None, *, one_at_a_time: bool) -> Cycle:
-    """Return the cycle of a schedule whose longest gap is `gap_s`.
+    """Return the worst-case data loss of a backup schedule whose longest gap is `gap_s`.
 
     A backup has the data of its start, so its duration counts, too. `backup_s` is None if that is not known.
     """
-    pause = "never runs" if gap_s == math.inf else f"pauses for up to {span(gap_s)}"
+    pause = "never runs" if gap_s == math.inf else f"has up to {span(gap_s)} between runs"
     text = f'the CronJob {cronjob} ("{schedule}") {pause}'
     if backup_s is None:
         return Cycle(gap_s, RARE_BACKUP.found(text))
@@ -116,7 +116,7 @@ def detect_failed_backup(failed_jobs: Sequence[str]) -> list[Finding]:
 EMPTY = Rule(
     "postgres-backup-empty",
     summary="the backup is empty, or its copy lacks tables or rows",
-    fix="Make the backup fail when its dump does (`set -o pipefail`), and see that it reads the right database.",
+    fix="Make the backup fail when its dump does (`set -o pipefail`), and check that it reads the right database.",
     promises=(PROMISE,),
 )
 INCOMPLETE = Rule(
@@ -134,7 +134,7 @@ WAL_GAP = Rule(
 STALE = Rule(
     "postgres-backup-stale",
     summary="the restored copy ends earlier than its backup should",
-    fix="See that the restore takes the newest backup, and that this has the whole database of the profile's "
+    fix="Check that the restore uses the newest backup, and that the backup has the whole database of the profile's "
     "`account`.",
     promises=(PROMISE,),
 )
@@ -154,7 +154,7 @@ def detect_empty_copy(copy: Contents, live: Contents, *, lacks_all_test_writes: 
 
 
 def detect_missing_tables(copy: Contents, live: Contents, tables: Collection[str]) -> Iterator[Finding]:
-    """Check the tables that the profile names."""
+    """Yield findings for the profile's `tables` that are missing or empty in the restored copy."""
     absent = sorted(name for name in tables if name not in copy.named)
     if absent:
         yield EMPTY.found(f"the copy has no table {', '.join(absent)}")
@@ -166,7 +166,7 @@ def detect_missing_tables(copy: Contents, live: Contents, tables: Collection[str
 def detect_damage(loss: Loss, damaged_writes: int) -> Iterator[Finding]:
     """Check the copy's test writes for gaps, changes and duplicates."""
     if loss.holes or damaged_writes:
-        text = f"{loss.holes} writes are missing between others, and {damaged_writes} are changed or there twice"
+        text = f"{loss.holes} writes are missing between others, and {damaged_writes} are changed or duplicated"
         yield INCOMPLETE.found(text)
 
 
@@ -205,10 +205,14 @@ _LOG_MESSAGES = (
         WAL_GAP,
         "the archive lacks the backup's first WAL",
     ),
-    ("WAL ends before (end of online backup|consistent recovery)", WAL_GAP, "the WAL ends within the backup"),
-    ("database files are incompatible with server", NOT_RESTORED, "the backup is of another major version"),
-    ("unsupported version .* in file header", NOT_RESTORED, "the dump is of a newer pg_dump"),
-    ("insufficient parameter settings", NOT_RESTORED, "the copy has lower limits than the live server"),
+    ("WAL ends before (end of online backup|consistent recovery)", WAL_GAP, "the WAL ends before the backup does"),
+    ("database files are incompatible with server", NOT_RESTORED, "the backup is from another major version"),
+    ("unsupported version .* in file header", NOT_RESTORED, "the dump is from a newer pg_dump"),
+    (
+        "insufficient parameter settings",
+        NOT_RESTORED,
+        "a setting such as max_connections is lower in the copy than on the live server",
+    ),
     ("input file is too short|unexpected end of file", INCOMPLETE, "the backup is cut off"),
 )
 

@@ -1,4 +1,4 @@
-"""What a profile says of restoring a PostgreSQL's backup, and the ways that are installed."""
+"""The `restore` section of a profile, and the registry of restore methods."""
 
 from __future__ import annotations
 
@@ -16,25 +16,25 @@ LONGEST_RTO_S = 12 * 3600
 
 
 class WaySection(Section):
-    """What a profile says of one way to restore."""
+    """The base class for a restore method's section in a profile."""
 
     outside: ClassVar[bool] = False  # whether it works for a database outside the cluster, too
 
     def rbac(self) -> Rules:
-        """The permissions that it needs in the live namespace."""
+        """Return the RBAC permissions that the restore method needs in the live namespace."""
         return {}
 
     def kinds(self) -> tuple[str, ...]:
-        """The custom resources among the copy's objects, as runner/rbac.yaml names kinds."""
+        """Return the custom resource kinds that the restore creates, in the notation of runner/rbac.yaml."""
         return ()
 
     def workspace_files(self) -> Sequence[str]:
-        """The files of the workspace that it reads."""
+        """Return the files in the workspace that the restore method reads."""
         return ()
 
 
 class _SectionKind(Protocol):
-    """What a profile needs of a WayKind."""
+    """The part of `WayKind` that is needed to parse a profile."""
 
     section: type[WaySection]
 
@@ -44,39 +44,41 @@ WAYS: Plugins[_SectionKind] = Plugins(
 )
 
 
-class _Promised(Section):
+class _RestoreObjectives(Section):
     namespace: Namespace
     """where the copy is made; it must exist, with the label holdfast.dev/restores=<the live namespace>"""
     rto_s: float = Field(gt=0, le=LONGEST_RTO_S)
-    """seconds within which the copy must take a write"""
+    """seconds within which the restored copy must accept a write"""
     rpo_s: float = Field(gt=0)
-    """seconds: the oldest confirmed write that the copy lacks may be so old"""
+    """the most seconds of confirmed writes that the restored copy may lack"""
 
 
-def _way_key(key: str) -> Any:
-    return Plugged.of(lambda: WAYS[key].section) | None, Field(None, description="one way to restore; name exactly one")
+def _method_field(key: str) -> Any:
+    """Return the pydantic type and field for a restore method's optional key in the profile."""
+    return Plugged.of(lambda: WAYS[key].section) | None, Field(None, description="a restore method; name exactly one")
 
 
 if TYPE_CHECKING:
-    _WithWays = _Promised
+    _WithMethods = _RestoreObjectives
 else:
-    _WithWays = with_keys("WithWays", _Promised, {key: _way_key(key) for key in WAYS})
+    _WithMethods = with_keys("WithWays", _RestoreObjectives, {key: _method_field(key) for key in WAYS})
 
 
-class Restore(_WithWays):
-    """How the backup is restored beside the live database, and what is promised of that."""
+class Restore(_WithMethods):
+    """How to restore the backup into a separate namespace, with the limits for time (RTO) and data loss (RPO)."""
 
     @model_validator(mode="after")
-    def _has_one_way(self) -> Self:
+    def _require_exactly_one_method(self) -> Self:
         if len(named := [key for key in WAYS if getattr(self, key)]) != 1:
             raise ValueError(f"name exactly one of {', '.join(WAYS)}; it has {' and '.join(named) or 'none'}")
         return self
 
     @property
     def key(self) -> str:
-        """The key of its way."""
+        """The profile key of the configured restore method, such as "pg_dump"."""
         return next(key for key in WAYS if getattr(self, key))
 
     @property
     def way(self) -> WaySection:
+        """The profile section of the configured restore method."""
         return cast(WaySection, getattr(self, self.key))

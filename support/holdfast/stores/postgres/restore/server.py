@@ -1,4 +1,4 @@
-"""What the drill asks a copy's server, and the live one for comparison: counts, times and holdfast's own rows."""
+"""The restore drill's queries on the restored copy and the live server: identity, tables and test rows."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from holdfast.base.explanation import Explanation
 from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.verdicts.ledger import StoredRow, row_of_table
 
-_READ_S = 30.0
+_READ_TIMEOUT_S = 30.0
 _STARTED = "extract(epoch FROM pg_postmaster_start_time())::numeric(20, 6)::text"
-_WHO = f"""
+_IDENTITY = f"""
 SELECT {_STARTED} AS started, pg_is_in_recovery() AS recovering,
   extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float AS age"""  # noqa: S608 - constants
-# One transaction, so that the server that is written to is the one that was told from the live one.
+# The check and the write share a transaction, so that the write can reach only the server that was verified.
 _WRITE = f"""
 DO $$ BEGIN
     IF {_STARTED} <> '{{started}}' THEN RAISE EXCEPTION 'the server has restarted'; END IF;
     {{statement}};
 END $$"""
-_SCHEMA = "CREATE SCHEMA holdfast_{mark}"
-_ROW = "INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES ('{mark}', 'copy', 0, '', '')"
+_CREATE_SCHEMA = "CREATE SCHEMA holdfast_{mark}"
+_INSERT_ROW = "INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES ('{mark}', 'copy', 0, '', '')"
 _ROWS = "SELECT client, seq, payload, checksum FROM {table} WHERE ledger_id = %s"
 _REPLAYED = "SELECT extract(epoch FROM pg_last_xact_replay_timestamp())::float"
 # The table `c` and all below it. pg_partition_tree omits children by inheritance, such as a hypertable's chunks.
@@ -52,12 +52,12 @@ SELECT names[2] AS name, NULL AS has_rows FROM known WHERE filled AND (logged OR
 UNION ALL SELECT name, bool_or(filled) FROM unnest(%s::text[]) AS wanted (name)
 JOIN known ON names && ARRAY[name, lower(name)] GROUP BY name"""  # noqa: S608 - constants
 _NO_TABLE = ("42P01", "3F000")  # SQLSTATEs undefined_table and invalid_schema_name
-_SLACK_S = 5.0  # of a server's age against the drill's
+_AGE_TOLERANCE_S = 5.0  # how much older than the drill a new server may seem
 
 
 @dataclass(frozen=True, slots=True)
 class Contents:
-    """Of one database, without holdfast's own table."""
+    """Which tables of a database have rows, not counting holdfast's test table."""
 
     filled: Set[str]  # the tables with rows
     named: Mapping[str, bool]  # those of the profile's `tables` that exist -> whether each has rows
@@ -65,53 +65,61 @@ class Contents:
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """A live server or a copy's. Its methods raise SqlError."""
+    """A client for the live server or for a restored copy. Its methods raise SqlError."""
 
     sql: SqlClient
     address: str
-    table: str  # holdfast's own
+    table: str  # holdfast's test table
 
     def started(self) -> str:
-        """The moment of its start, to the microsecond. A physical copy shares all else with the live server."""
-        return str(self.sql.ask(self.address, _WHO)[0]["started"])
+        """Return the server's start time, which is all that distinguishes a physical copy from the live server."""
+        return str(self.sql.ask(self.address, _IDENTITY)[0]["started"])
 
-    def write(self, live: Server, made_s: float, mark: str, *, into_table: bool) -> bool:
-        """Commit a change, or return False during recovery. First raise Unknown unless this is a new server.
+    def write(self, live: Server, age_s: float, mark: str, *, into_table: bool) -> bool:
+        """Commit a test write on the restored copy and return True, or return False if it is still in recovery.
 
-        `made_s` is the copy's age in seconds. With `into_table`, the account may write only to holdfast's table.
+        Raise Unknown, without writing, if this is the live server or one that is older than the copy's `age_s`. With
+        `into_table`, insert a row into the test table instead of creating a schema. `mark` names either.
         """
-        identity = self.sql.ask(self.address, _WHO)[0]
-        if identity["started"] == live.started() or float(identity["age"]) > made_s + _SLACK_S:
+        identity = self.sql.ask(self.address, _IDENTITY)[0]
+        if identity["started"] == live.started() or float(identity["age"]) > age_s + _AGE_TOLERANCE_S:
             raise Unknown(
                 Explanation(
-                    "What answers for the copy is the live database, or another one that ran before, so nothing was "
-                    "written to it.",
+                    "The copy's address leads to the live database, or to a server that was already running, so "
+                    "nothing was written to it.",
                     remedies=["Let the copy's objects start a server of their own."],
                 )
             )
         if identity["recovering"]:
             return False
-        statement = (_ROW if into_table else _SCHEMA).format(table=self.table, mark=re.sub(r"\W", "_", mark))
+        statement = (_INSERT_ROW if into_table else _CREATE_SCHEMA).format(
+            table=self.table, mark=re.sub(r"\W", "_", mark)
+        )
         self.sql.ask(self.address, _WRITE.format(started=identity["started"], statement=statement))
         return True
 
     def rows(self, ledger: str) -> list[StoredRow]:
-        """The writer's; none if the backup is older than their table."""
+        """Return the test rows with this ledger id. There are none if the backup is older than the test table."""
         try:
-            rows = self.sql.ask(self.address, _ROWS.format(table=self.table), [ledger], _READ_S)
+            rows = self.sql.ask(self.address, _ROWS.format(table=self.table), [ledger], _READ_TIMEOUT_S)
         except SqlError as error:
             if error.sqlstate in _NO_TABLE:
                 return []
             raise
-        return [row_of_table(ledger, one["client"], int(one["seq"]), one["payload"], one["checksum"]) for one in rows]
+        return [row_of_table(ledger, row["client"], int(row["seq"]), row["payload"], row["checksum"]) for row in rows]
 
     def replayed(self) -> datetime | None:
-        """When the last transaction that its recovery has replayed was committed."""
+        """Return the commit time of the last transaction that recovery replayed, or None if there was none."""
         seconds = self.sql.value(self.address, _REPLAYED)
         return None if seconds is None else datetime.fromtimestamp(float(seconds), UTC)
 
     def contents(self, named: Collection[str], *, restored: bool) -> Contents:
-        """`restored`: it has no statistics yet."""
-        rows = self.sql.ask(self.address, _TABLES, [restored, restored, self.table, list(named), list(named)], _READ_S)
+        """Return which tables have rows, and which of the `named` tables exist.
+
+        With `restored`, only file sizes are used, because a restored copy has no statistics yet.
+        """
+        rows = self.sql.ask(
+            self.address, _TABLES, [restored, restored, self.table, list(named), list(named)], _READ_TIMEOUT_S
+        )
         wanted = {str(row["name"]): bool(row["has_rows"]) for row in rows if row["has_rows"] is not None}
         return Contents({str(row["name"]) for row in rows if row["has_rows"] is None}, wanted)

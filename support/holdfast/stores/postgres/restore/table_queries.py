@@ -143,12 +143,13 @@ def compare_tables(live: Server, copy: Server, at_start: Mapping[str, TableStati
 
 
 def _insert_rate(earlier: TableStatistics, later: TableStatistics) -> float:
+    """Return the rows inserted per second between two readings of a table's statistics."""
     return max(0, later.inserted - earlier.inserted) / max(1.0, later.read_at - earlier.read_at)
 
 
-def _count(server: Server, table: TableStatistics, most_bytes: int) -> int | None:
+def _count(server: Server, table: TableStatistics, max_bytes: int) -> int | None:
     """Count the rows of a table. Return None if it is too large or cannot be read."""
-    if table.readable and table.size_bytes <= most_bytes:
+    if table.readable and table.size_bytes <= max_bytes:
         with suppress(SqlError):
             return int(server.sql.value(server.address, _COUNT.format(table=table.name), within=_TIMEOUT_S))
     return None

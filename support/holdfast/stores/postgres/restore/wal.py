@@ -1,4 +1,4 @@
-"""What the live server says of its WAL archive. Every account may read that."""
+"""Reads the state of WAL archiving from the live server. This needs no special privileges."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ def cycle_of(database: AnyPostgres) -> Cycle:
 
 
 def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
-    """The last segment that the server has archived. Raises SqlError.
+    """Return the archive's state, with the last WAL segment that the server has archived. Raises SqlError.
 
-    `wal` is empty, and nothing `missing`, while the server does not tell: after a crash, or a change of timeline.
+    After a crash or a timeline change, the server may report no segment. Both `wal` and `missing` are empty then.
     """
     state = database.own_sql.ask(database.leader_address, _ARCHIVER)[0]
     if state["mode"] == "off":
@@ -42,15 +42,15 @@ def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
 
 
 def segment_size(database: AnyPostgres) -> int:
-    """In bytes. Raises SqlError."""
+    """Return the size of a WAL segment in bytes. Raises SqlError."""
     return int(database.own_sql.value(database.leader_address, _SEGMENT_SIZE))
 
 
 def end_of(segment: str, size: int) -> int:
-    """The position of the first byte after a segment."""
+    """Return the WAL position of the first byte after the named segment."""
     return (int(segment[8:16], 16) << 32) + (int(segment[16:24], 16) + 1) * size
 
 
 def lsn(position: int) -> str:
-    """A position as PostgreSQL writes it."""
+    """Format a WAL position as PostgreSQL does, such as `0/3000000`."""
     return f"{position >> 32:X}/{position & 0xFFFFFFFF:X}"

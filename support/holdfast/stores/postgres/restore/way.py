@@ -1,4 +1,4 @@
-"""The seam for a way to restore a PostgreSQL: it reads the archive and describes a copy, and changes nothing itself."""
+"""The plugin interface for restore methods. A method reads the archive and plans a copy, but changes nothing."""
 
 from __future__ import annotations
 
@@ -17,67 +17,80 @@ from holdfast.stores.postgres.restore.section import WaySection
 
 @dataclass(frozen=True, slots=True)
 class Cycle:
-    """How long a confirmed write can stay out of the archive, by the settings."""
+    """The worst-case data loss: how long the settings can keep a confirmed write out of the backups."""
 
-    seconds: float  # inf: nothing bounds it
+    seconds: float  # inf if there is no limit
     setting: Finding  # names the setting and its value; it is the cause when `seconds` exceeds the RPO
 
 
 @dataclass(frozen=True, slots=True)
 class Pin:
-    """What the archive holds at one moment. It has `wal` or `taken`, unless it has `missing`."""
+    """What the backup archive holds at one moment. Either `wal` or `taken` is set, unless there is no backup."""
 
     told: str  # for the report, such as "the WAL up to 000000010000000000000007"
     wal: str = ""  # the last archived segment
-    taken: datetime | None = None  # of a dump: it has what was confirmed before this moment, by the cluster's clock
-    exact: bool = True  # false: the copy may get more than this, and the drill counts that as lost
-    claimed: bool = False  # whether `taken` is only the profile's word
-    facts: Mapping[str, str] = field(default_factory=dict)  # whatever `copy` needs of it
+    taken: datetime | None = None  # a dump has everything that was confirmed before this time, on the cluster's clock
+    exact: bool = True  # if False, the restore may pick up later data, which the drill still counts as lost
+    claimed: bool = False  # whether `taken` comes from the profile and was not observed
+    facts: Mapping[str, str] = field(default_factory=dict)  # further data for `RestoreMethod.copy`
     missing: Sequence[Finding] = ()  # why there is nothing to restore; no copy is made then
-    behind: Sequence[Finding] = ()  # why the archive may lag; told only if too much is lost
+    behind: Sequence[Finding] = ()  # why the archive may lag; the drill reports these only if too much is lost
 
 
 @dataclass(frozen=True, slots=True)
 class CopyPlan:
-    """The objects that restore a pin, and how the drill reaches the result.
+    """The Kubernetes objects that restore a backup, and how the drill connects to the restored server.
 
     The drill connects to the address of the server's pod, once that is ready and every other Job has completed. So a
     server that is loaded after its start must not be ready, or not listen, until it has everything.
     """
 
     objects: Sequence[Json]  # without a namespace
-    server: Mapping[str, str]  # labels of the pod that takes writes in the end
+    server: Mapping[str, str]  # the labels of the restored server's pod
     port: int = 5432
     account: Account | None = None  # None: as in the live database, with its TLS; register a password with REDACTOR
-    egress: Sequence[Json] = ()  # rules of a NetworkPolicy, beyond DNS and the copy's own pods
-    ingress: Sequence[Json] = ()  # the same, beyond the observer
-    lent: Sequence[Json] = ()  # objects in the live namespace that serve an archive on a live claim, read-only
+    egress: Sequence[Json] = ()  # NetworkPolicy rules, in addition to DNS and the copy's own pods
+    ingress: Sequence[Json] = ()  # NetworkPolicy rules, in addition to the observer
+    lent: Sequence[Json] = ()  # helper objects in the live namespace that serve a backup from a PVC there, read-only
 
 
 class RestoreMethod(Protocol):
-    """Every method only reads. Trouble of holdfast's own is Unknown or ApiError, a wrong profile a Refusal."""
+    """Plans the restore of one kind of backup, such as pgBackRest's. Its methods only read.
+
+    They raise Refusal for a mistake in the profile, and Unknown or ApiError for problems on holdfast's side.
+    """
 
     def cycle(self) -> Cycle:
-        """See `wal.cycle_of` and `schedule.cycle_of`."""
+        """Return how long the settings can keep a write out of the backups.
+
+        `wal.cycle_of` and `schedule.cycle_of` implement this for WAL archiving and for CronJobs.
+        """
 
     def pin(self) -> Pin:
-        """The archive as it is now. It is polled while the drill writes, so it is quick; the last one is restored."""
+        """Return what the archive holds now. The drill polls this, so it must be quick. The last result is
+        restored.
+        """
 
     def copy(self, pin: Pin, name: str) -> CopyPlan:
-        """`name` is unique, and at most 30 characters long. `profile check` calls this too, and creates nothing."""
+        """Return the plan that restores the archive state `pin`, without creating anything.
+
+        `name` is unique, and at most 30 characters long. `holdfast profile check` also calls this.
+        """
 
     def why(self, log: str) -> Sequence[Finding]:
-        """The causes in the termination messages and logs of a failed copy. A log may hold rows: quote none of it."""
+        """Return the causes of a failed restore, from its logs. Never quote a log, because it may contain rows."""
 
 
 @dataclass(frozen=True, slots=True)
 class WayKind:
-    """One way. Its key under `restore` is the name of its folder or entry point `holdfast.postgres_restores`."""
+    """Registers a restore method.
+
+    Its key under `restore` is the name of its folder, or of its entry point in `holdfast.postgres_restores`.
+    """
 
     section: type[WaySection]
-    open: Callable[
-        [Any, Any], RestoreMethod
-    ]  # gets the Postgres, or an AnyPostgres if its section says `outside`, and the section
+    # Takes the database and the section. The database is a Postgres, or an AnyPostgres if the section sets `outside`.
+    open: Callable[[Any, Any], RestoreMethod]
 
 
 WAYS = cast(Plugins[WayKind], sections.WAYS)

@@ -1,4 +1,4 @@
-"""CloudNativePG as the manager of a PostgreSQL."""
+"""Support for the CloudNativePG operator as a failover manager."""
 
 from holdfast.kube import kinds
 

@@ -1,4 +1,4 @@
-"""CloudNativePG as a kind of manager: its section in a profile, and how `discover` recognises it."""
+"""Registers CloudNativePG as a failover manager, with its profile section and its discovery."""
 
 from __future__ import annotations
 
@@ -19,83 +19,96 @@ from holdfast.stores.postgres.managers.cnpg.rules import check_cluster, fixes_fo
 from holdfast.stores.postgres.section import ManagerSection
 
 PUBLICATIONS = "postgresql.cnpg.io/v1/publications"  # of logical replication
-_CLUSTER = "cnpg.io/cluster"  # the label of a cluster's pods
+_CLUSTER_LABEL = "cnpg.io/cluster"  # the label of a cluster's pods
 _ROLES = ("cnpg.io/instanceRole", "primary", "replica")
-_OWN_DATABASE = "holdfast"  # proposed where the application's is published
+_SEPARATE_DATABASE = "holdfast"  # suggested if the application's database has a publication
 _PUBLISHES = re.compile(r"FOR\s+ALL\s+TABLES|TABLES\s+IN\s+SCHEMA", re.IGNORECASE)
 
 
 class CloudNativePGSection(ManagerSection):
-    """An operator that makes the members itself, without a workload, and fails them over."""
+    """The CloudNativePG operator, which creates the pods without a StatefulSet and handles failover."""
 
     recovers_from_outage = True
 
     cluster: Name
-    """the name of its object of the kind Cluster"""
+    """the name of the Cluster object"""
 
     @property
     def roles(self) -> tuple[str, str, str]:
+        """The pod label that holds the role, and its values on the primary and on a replica."""
         return _ROLES
 
     @property
     def operated(self) -> Operated:
-        return Operated("Cluster", self.cluster, f"{_CLUSTER}={self.cluster},cnpg.io/podRole=instance", "postgres")
+        """The Cluster object that owns the pods, with their selector and container."""
+        return Operated(
+            "Cluster", self.cluster, f"{_CLUSTER_LABEL}={self.cluster},cnpg.io/podRole=instance", "postgres"
+        )
 
     def write_service(self, name: str) -> str:
+        """Return the name of the Service that routes to the primary of the Cluster `name`."""
         return f"{name}-rw"
 
     def rbac(self) -> Rules:
-        """A switchover is asked for in the status."""
+        """Return the RBAC permissions to read the Cluster, and to request a switchover by patching its status."""
         return {"look": {"get": ["clusters"]}, "faults": {"patch": ["clusters/status"]}}
 
 
-def _under_cnpg(around: Namespace, body: Json) -> Found:
-    """The operator makes pods itself; they are taken for those of a workload, so that they are looked at alike."""
+def _draft_entry(namespace: Namespace, body: Json) -> Found:
+    """Draft the profile entry for a CloudNativePG Cluster object.
+
+    The operator creates the pods directly. The Cluster is wrapped as a workload so that the usual checks apply.
+    """
     name, spec = str(body["metadata"]["name"]), body["spec"]
-    ours = {"cnpg.io/cluster": name, "cnpg.io/podRole": "instance"}
-    template: dict[str, Any] = {"metadata": {"labels": ours}}
-    shape = {"replicas": spec.get("instances", 1), "selector": {"matchLabels": ours}, "template": template}
-    one = DeclaredWorkload(around, "Cluster", {**body, "spec": shape})
-    risks, server = list[str](), Json()
+    pod_labels = {"cnpg.io/cluster": name, "cnpg.io/podRole": "instance"}
+    template: dict[str, Any] = {"metadata": {"labels": pod_labels}}
+    workload_spec = {
+        "replicas": spec.get("instances", 1),
+        "selector": {"matchLabels": pod_labels},
+        "template": template,
+    }
+    workload = DeclaredWorkload(namespace, "Cluster", {**body, "spec": workload_spec})
+    risks: list[str] = []
+    server: Json = {}
     template["spec"] = {"containers": [{"name": "postgres"}]}
-    if one.pods:
-        template["spec"] = one.pods[0]["spec"]
-        server = next(part for part in one.template["containers"] if part["name"] == "postgres")
-        risks += one.risks(server, rules.WITH_FAILOVER)
-    first: Json = next(iter((spec.get("bootstrap") or {}).values()), {})  # initdb, recovery or pg_basebackup
-    secret, database = first.get("secret", {}).get("name") or f"{name}-app", first.get("database", "app")
-    user = first.get("owner", database)
-    account = f"to see how the members replicate it needs GRANT pg_monitor TO {user}"
-    if _is_published(around, name, database, first):
-        account += f"; {database} is published, so it needs CREATE DATABASE {_OWN_DATABASE} OWNER {user}"
-        database = _OWN_DATABASE
+    if workload.pods:
+        template["spec"] = workload.pods[0]["spec"]
+        server = next(container for container in workload.template["containers"] if container["name"] == "postgres")
+        risks += workload.risks(server, rules.WITH_FAILOVER)
+    bootstrap: Json = next(iter((spec.get("bootstrap") or {}).values()), {})  # initdb, recovery or pg_basebackup
+    secret, database = bootstrap.get("secret", {}).get("name") or f"{name}-app", bootstrap.get("database", "app")
+    user = bootstrap.get("owner", database)
+    comment = f"to read the replication state, it needs GRANT pg_monitor TO {user}"
+    if _is_published(namespace, name, database, bootstrap):
+        comment += f"; {database} is published, so it needs CREATE DATABASE {_SEPARATE_DATABASE} OWNER {user}"
+        database = _SEPARATE_DATABASE
     else:
-        account += f"; {discovery.UNPUBLISHED}"
+        comment += f"; {discovery.UNPUBLISHED}"
     entry = {
         "cnpg": {"cluster": name},
-        "replicas": one.size,
+        "replicas": workload.size,
         "service": body.get("status", {}).get("writeService") or f"{name}-rw",
-        **discovery.read_service(one),
+        **discovery.read_service(workload),
         "account": {"secret": f"{secret}/password", "user": user, "database": database},
     }
-    risks += check_cluster(one, body)
-    found = discovery.described(one, server, "which CloudNativePG fails over", entry, risks, account=account)
-    return replace(found, changes=fixes_for(one, server or {"name": "postgres"}, body))
+    risks += check_cluster(workload, body)
+    draft = discovery.described(workload, server, "with failover by CloudNativePG", entry, risks, account=comment)
+    return replace(draft, changes=fixes_for(workload, server or {"name": "postgres"}, body))
 
 
-def _is_published(around: Namespace, cluster: str, database: str, initdb: Json) -> bool:
-    """Whether a Publication object, or the SQL that made the database, publishes tables that are made later."""
-    specs = [one["spec"] for one in around.all(PUBLICATIONS)]
-    targets = [one["target"] for one in specs if (one["cluster"]["name"], one["dbname"]) == (cluster, database)]
-    whole = any(
-        one.get("allTables") or any("tablesInSchema" in part for part in one.get("objects", [])) for one in targets
-    )
-    return whole or any(map(_PUBLISHES.search, initdb.get("postInitApplicationSQL", [])))
+def _is_published(namespace: Namespace, cluster: str, database: str, initdb: Json) -> bool:
+    """Return whether a Publication object or the bootstrap SQL would publish new tables for logical replication."""
+    specs = [publication["spec"] for publication in namespace.all(PUBLICATIONS)]
+    targets = [spec["target"] for spec in specs if (spec["cluster"]["name"], spec["dbname"]) == (cluster, database)]
+    for target in targets:
+        if target.get("allTables") or any("tablesInSchema" in item for item in target.get("objects", [])):
+            return True
+    return any(map(_PUBLISHES.search, initdb.get("postInitApplicationSQL", [])))
 
 
 KIND = ManagerKind(
     CloudNativePGSection,
     lambda database, _: CloudNativePG(database),
-    lambda around, _: [_under_cnpg(around, body) for body in around.all("clusters")],
-    resources={"clusters": _CLUSTER, PUBLICATIONS: _CLUSTER},
+    lambda namespace, _: [_draft_entry(namespace, body) for body in namespace.all("clusters")],
+    resources={"clusters": _CLUSTER_LABEL, PUBLICATIONS: _CLUSTER_LABEL},
 )

@@ -1,4 +1,4 @@
-"""CloudNativePG, an operator: the status of its Cluster object, and what its settings allow."""
+"""Reads the primary and the failover settings from a CloudNativePG Cluster object."""
 
 from __future__ import annotations
 
@@ -18,69 +18,82 @@ from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
 from holdfast.stores.postgres.settings import MODE, MODE_CALLED, FailoverSettings, Figure
 from holdfast.verdicts.recovery_budget import RecoveryBudget
 
-# What it does when nothing is set, in seconds.
-_LEASE_S, _RETRY_S = 15, 2
-_WITH_LEASE = (1, 30)  # the first version in which the primary holds a lease
+_DEFAULT_LEASE_S = 15
+_DEFAULT_RETRY_S = 2
+_FIRST_VERSION_WITH_LEASE = (1, 30)  # the first version in which the primary holds a lease
 
 
 @dataclass(frozen=True, slots=True)
 class OperatorSettings(FailoverSettings):
-    """A silent primary is replaced when its readiness probe has failed and its lease has expired."""
+    """CloudNativePG's timeouts. It replaces a hung primary once the readiness probe fails and the lease expires."""
 
-    checks: float = 0.0  # seconds until it has been asked in vain
-    machine: float = 0.0  # seconds until Kubernetes marks a silent node NotReady
+    checks: float = 0.0  # seconds until the readiness probe has failed
+    machine: float = 0.0  # seconds until Kubernetes marks an unresponsive node NotReady
     delay: float = 0.0  # seconds for which the operator then waits for the primary
 
     @property
     def lease(self) -> float:
+        """The duration of the primary's lease, in seconds."""
         return self.ttl
 
     def takeover(self) -> RecoveryBudget:
-        return self._after(("unanswered checks", self.checks))
+        """Return the expected recovery time when the primary stops responding."""
+        return self._budget_after(("failed readiness probes", self.checks))
 
     def restart(self) -> RecoveryBudget:
-        """Another member is promoted: the exit of the primary is noticed at once."""
-        return self._after()
+        """Return the expected recovery time when the primary exits. The operator notices at once, and fails over."""
+        return self._budget_after()
 
     def lost_node(self) -> RecoveryBudget:
-        return self._after(("loss of a node noticed", self.machine))
+        """Return the expected recovery time when the primary's node is lost."""
+        return self._budget_after(("NotReady detection", self.machine))
 
-    def _after(self, *waits: tuple[str, float]) -> RecoveryBudget:
+    def _budget_after(self, *waits: tuple[str, float]) -> RecoveryBudget:
+        """Return the expected time of a failover that starts after these delays, each a name and its seconds."""
         return budgets.operated_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
 
     def blame(self, limit: float) -> list[str]:
+        """Return a message if failover is paused, or if the settings let it take more than `limit` seconds."""
         cause = self.takeover().cause(limit)
-        return FailoverSettings.blame(self, limit) if self.paused else [cause] if cause else []
+        if self.paused:
+            return FailoverSettings.blame(self, limit)
+        return [cause] if cause else []
 
     def lines(self) -> list[Figure]:
-        return [("silence until a leader is lost", f"{self.checks:g} s"), *FailoverSettings.lines(self)]
+        """Return the name and value of each setting, for the report."""
+        return [("time to detect a hung primary", f"{self.checks:g} s"), *FailoverSettings.lines(self)]
 
 
 def settings_of(body: Json, pods: Sequence[Json]) -> Mapping[str, Any]:
-    """The failover settings, as in `Manager.settings`, from the Cluster object and its pods."""
-    spec, notes = body["spec"], body["metadata"].get("annotations") or {}
-    disabled, fenced = (str(notes.get(f"cnpg.io/{name}")) for name in ("reconciliationLoop", "fencedInstances"))
-    checks = [one.get("readinessProbe") for pod in pods for one in pod["spec"]["containers"]]
-    times = [one["periodSeconds"] * one["failureThreshold"] + one["timeoutSeconds"] for one in checks if one]
+    """Return the failover settings of a Cluster object and its pods, in the format of `Manager.settings`."""
+    spec = body["spec"]
+    cluster_annotations = body["metadata"].get("annotations") or {}
+    reconciliation = str(cluster_annotations.get("cnpg.io/reconciliationLoop"))
+    fenced = str(cluster_annotations.get("cnpg.io/fencedInstances"))
+    detection_times = []
+    operator_versions = []
+    for pod in pods:
+        for container in pod["spec"]["containers"]:
+            if probe := container.get("readinessProbe"):
+                detection_times.append(probe["periodSeconds"] * probe["failureThreshold"] + probe["timeoutSeconds"])
+        version = (pod["metadata"].get("annotations") or {}).get("cnpg.io/operatorVersion", "")
+        if match := re.match(r"v?(\d+)\.(\d+)", version):
+            operator_versions.append(tuple(map(int, match.groups())))
     lease = spec.get("primaryLease") or {}
-    versions = [(pod["metadata"].get("annotations") or {}).get("cnpg.io/operatorVersion", "") for pod in pods]
-    known = [tuple(map(int, found.groups())) for one in versions if (found := re.match(r"v?(\d+)\.(\d+)", one))]
-    leased = bool(lease) or max(known, default=_WITH_LEASE) >= _WITH_LEASE
+    has_lease = bool(lease) or max(operator_versions, default=_FIRST_VERSION_WITH_LEASE) >= _FIRST_VERSION_WITH_LEASE
+    postgresql = spec.get("postgresql") or {}
     return {
-        MODE: bool(
-            (spec.get("postgresql") or {}).get("synchronous")
-            or spec.get("maxSyncReplicas")
-            or spec.get("minSyncReplicas")
-        ),
-        "pause": disabled == "disabled" or "*" in fenced,
-        "lease": lease.get("leaseDurationSeconds", _LEASE_S) if leased else 0,
-        "retry": lease.get("retryPeriodSeconds", _RETRY_S) if leased else 0,
-        "checks": max(times, default=0),
+        MODE: bool(postgresql.get("synchronous") or spec.get("maxSyncReplicas") or spec.get("minSyncReplicas")),
+        "pause": reconciliation == "disabled" or "*" in fenced,
+        "lease": lease.get("leaseDurationSeconds", _DEFAULT_LEASE_S) if has_lease else 0,
+        "retry": lease.get("retryPeriodSeconds", _DEFAULT_RETRY_S) if has_lease else 0,
+        "checks": max(detection_times, default=0),
         "delay": spec.get("failoverDelay", 0),
     }
 
 
 def timing_of(settings: Mapping[str, Any], clients: Clients) -> OperatorSettings:
+    """Combine the operator's settings and the clients' timeouts into an `OperatorSettings`."""
     lease, retry = float(settings["lease"]), float(settings["retry"])
     waits = {name: float(settings.get(name, 0)) for name in ("checks", "machine", "delay")}
     return OperatorSettings(
@@ -89,7 +102,7 @@ def timing_of(settings: Mapping[str, Any], clients: Clients) -> OperatorSettings
 
 
 class CloudNativePG(BySql):
-    """See Manager. It is asked through the API server alone, and the members by SQL.
+    """The `Manager` for CloudNativePG. It reads the Cluster object, and queries the members with SQL.
 
     Replicas follow the write Service, whichever member is behind it. A stopped member fails its readiness probe.
     """
@@ -101,29 +114,34 @@ class CloudNativePG(BySql):
         self._database, self._system = database, database.system
 
     def leader(self, address: Json) -> str:
-        """While it changes the primary, both are named."""
+        """Return the primary's name from the Cluster's status, or "<old>, then <new>" while the primary is
+        changing.
+        """
         del address
-        status = self._described().get("status", {})
-        named = dict.fromkeys([status.get("currentPrimary", ""), status.get("targetPrimary", "")])
-        return ", then ".join(filter(None, named))
+        status = self._read_cluster_object().get("status", {})
+        names = dict.fromkeys([status.get("currentPrimary", ""), status.get("targetPrimary", "")])
+        return ", then ".join(filter(None, names))
 
     def settings(self) -> Mapping[str, Any]:
-        told = settings_of(self._described(), self._system.parts.bodies(self._database.name))
-        machine = control_plane.not_ready_after(self._system.cluster)
-        return {**told, "machine": machine, MODE_CALLED: "spec.postgresql.synchronous"}
+        """Return the Cluster's failover settings, and the time that Kubernetes takes to mark a node NotReady."""
+        settings = settings_of(self._read_cluster_object(), self._system.parts.bodies(self._database.name))
+        not_ready_s = control_plane.not_ready_after(self._system.cluster)
+        return {**settings, "machine": not_ready_s, MODE_CALLED: "spec.postgresql.synchronous"}
 
     def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+        """Return the timeouts from which the expected failover times are computed."""
         return timing_of(settings, clients)
 
     def history(self) -> list[list[Any]]:
-        """It remembers the last change only."""
-        status = self._described().get("status", {})
-        when, leader = status.get("currentPrimaryTimestamp", ""), status.get("currentPrimary", "")
-        return [[status.get("timelineID", 0) - 1, 0, "the operator has chosen another leader", when, leader]]
+        """Return the history of changes of primary. It has one entry, because the operator records only the last."""
+        status = self._read_cluster_object().get("status", {})
+        changed_at, leader = status.get("currentPrimaryTimestamp", ""), status.get("currentPrimary", "")
+        return [[status.get("timelineID", 0) - 1, 0, "the operator chose a new primary", changed_at, leader]]
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        """Return a fault that requests a switchover to `candidate`, or to the first replica if that is empty."""
         chosen = candidate or next((pod.name for pod in self._database.followers()), "")
         return CnpgSwitchover(self._system.namespace, self._database.entry.name, leader.name, chosen, awaited)
 
-    def _described(self) -> Json:
+    def _read_cluster_object(self) -> Json:
         return self._system.cluster.get("clusters", self._database.entry.name, self._system.namespace)

@@ -41,21 +41,22 @@ def fixes_for(workload: DeclaredWorkload, server: Json, body: Json) -> Changes:
     """Return the fixes of the database whose Cluster object is `body`."""
 
     def patch_cluster(rule: Rule, text: str, spec: Json) -> Change:
+        """Return a fix that merges `spec` into the Cluster object, or into the source that it is deployed from."""
         command = patch(workload.around.name, f"clusters.postgresql.cnpg.io/{workload.name}", {"spec": spec}, "merge")
         text += f" In the Cluster {workload.name}, that is {setting_names({'spec': spec})}."
         at_source = change_at_source(workload, rule, text, {"spec": spec}, body, recipe=rule.code)
         return at_source or Change(text, command, recipe=rule.code)
 
     def make_synchronous(finding: Finding) -> list[Change]:
-        text = "Let a commit wait for one replica (CloudNativePG 1.24)."
+        text = "Make each commit wait for one replica (needs CloudNativePG 1.24)."
         spec: Json = {"postgresql": {"synchronous": {"method": "any", "number": 1}}}
         if workload.size < 3:
-            text += " Run 3 instances, also in the profile: with 2, writes would stop with either."
+            text += " Run 3 instances, and update the profile: with 2, writes would stop whenever either is down."
             spec["instances"] = 3
         return [patch_cluster(finding.rule, text, spec)]
 
     def shorten_failover(finding: Finding) -> list[Change]:
-        text = "Let the operator give up on a silent primary after 8 s (CloudNativePG 1.25). This replaces its pods."
+        text = "Make the operator detect a hung primary after 8 s (needs CloudNativePG 1.25). This replaces the pods."
         return [patch_cluster(finding.rule, text, {"failoverDelay": 0, "probes": {"readiness": _FAST_READINESS_PROBE}})]
 
     def run_three_instances(finding: Finding) -> list[Change]:

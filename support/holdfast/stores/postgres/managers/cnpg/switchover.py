@@ -15,18 +15,18 @@ from holdfast.kube.rbac import Permission
 
 @dataclass(slots=True)
 class CnpgSwitchover(NothingToRevert):
-    """A planned handover of the primary role that CloudNativePG is asked for, as its own command does it.
+    """A fault that requests a switchover from CloudNativePG in the same way as `kubectl cnpg promote`.
 
-    Where it is not `awaited`, whether it comes about is for the promise to say.
+    Without `awaited`, it only sends the request, and a later step checks whether the primary changed.
     """
 
     namespace: str
-    database: str  # its object of the kind Cluster
+    database: str  # the name of the Cluster object
     leader: str
     candidate: str
     awaited: bool
     kind: str = field(default="database-switchover", init=False)
-    why: str = field(default="every member may lead", init=False)
+    why: str = field(default="any member may be the primary", init=False)
 
     @property
     def target(self) -> str:
@@ -39,27 +39,27 @@ class CnpgSwitchover(NothingToRevert):
         ]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The primary is the expected one, and there is a candidate."""
-        found = self._leader(cluster)
-        if found != self.leader or not self.candidate:
-            wish = f"{self.leader} cannot hand over to {self.candidate or 'nobody'}"
-            raise FaultFailed(f"{found or 'nobody'} leads, and {wish}")
-        return f"{found} leads"
+        """Raise FaultFailed unless the expected member is the primary and there is a candidate. Describe the state."""
+        primary = self._read_current_primary(cluster)
+        if primary != self.leader or not self.candidate:
+            problem = f"cannot switch over from {self.leader} to {self.candidate or '(no candidate)'}"
+            raise FaultFailed(f"{problem}: {primary or 'no member'} is the primary")
+        return f"{primary} is the primary"
 
     def inject(self, cluster: Cluster) -> None:
-        now = cluster.now().isoformat(timespec="microseconds")  # the operator wants them
-        wish = {"targetPrimary": self.candidate, "targetPrimaryTimestamp": now}
-        cluster.patch("clusters", self.database, {"status": wish}, self.namespace, subresource="status")
+        now = cluster.now().isoformat(timespec="microseconds")  # the operator requires this precision
+        status = {"targetPrimary": self.candidate, "targetPrimaryTimestamp": now}
+        cluster.patch("clusters", self.database, {"status": status}, self.namespace, subresource="status")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The candidate is primary, if that is awaited."""
+        """Wait until the candidate is the primary if `awaited` is set, and return a description of what happened."""
         if not self.awaited:
             return f"the operator was asked to replace {self.leader} by {self.candidate}"
 
-        reason = "Another database member must lead"
-        found = seen(lambda _: self._leader(cluster), equal_to(self.candidate), within, reason)
-        return f"{found} leads instead of {self.leader}"
+        reason = "Another database member must become the primary"
+        primary = seen(lambda _: self._read_current_primary(cluster), equal_to(self.candidate), within, reason)
+        return f"{primary} has replaced {self.leader} as the primary"
 
-    def _leader(self, cluster: Cluster) -> str:
+    def _read_current_primary(self, cluster: Cluster) -> str:
         body = cluster.get("clusters", self.database, self.namespace)
         return str(body.get("status", {}).get("currentPrimary", ""))

@@ -1,1 +1,1 @@
-"""Any other manager of a PostgreSQL, known by SQL alone."""
+"""Support for any other failover manager, which holdfast observes only through SQL."""

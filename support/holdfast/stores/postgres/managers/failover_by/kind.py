@@ -1,4 +1,4 @@
-"""The key `failover_by`: something that holdfast cannot ask fails the database over."""
+"""The profile key `failover_by`, for a failover manager whose API holdfast does not support."""
 
 from __future__ import annotations
 
@@ -17,15 +17,17 @@ class AnyManagerSection(ManagerSection):
     hands_over = False
 
     name: str = Field(min_length=1)
-    """what it is called"""
+    """the name of the failover manager"""
 
     @model_validator(mode="before")
     @classmethod
-    def _a_name_will_do(cls, given: Any) -> Any:
-        return {"name": given} if isinstance(given, str) else given
+    def _expand_shorthand(cls, value: Any) -> Any:
+        """Accept a plain string as shorthand for `{name: <string>}`."""
+        return {"name": value} if isinstance(value, str) else value
 
     @property
     def roles(self) -> tuple[str, str, str]:
+        """Three empty strings, because the pod label for the role and its two values are not known."""
         return "", "", ""
 
 

@@ -1,1 +1,1 @@
-"""Patroni as the manager of a PostgreSQL."""
+"""Support for Patroni as a failover manager."""

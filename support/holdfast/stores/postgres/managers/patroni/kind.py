@@ -1,4 +1,4 @@
-"""Patroni as a kind of manager, and how `discover` recognises it."""
+"""Registers Patroni as a failover manager, and discovers the databases that it runs."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from holdfast.stores.postgres.managers.patroni.section import PatroniSection
 SUPERVISOR = Processes(
     "supervisor",
     """
-# Patroni is found by its command line. As process 1 it has its work done by a child.
+# Find Patroni by its command line. If it runs as PID 1, a child process does the work.
 supervisor() {
     first=
     for pid in $(table | awk '$3 ~ /^(patroni|python)/ {print $1}'); do
@@ -35,66 +35,77 @@ supervisor() {
 }
 """,
 )
-_SIGNS = re.compile(r"patroni|spilo", re.IGNORECASE)
-_LISTENS = re.compile(r"PATRONI_RESTAPI_LISTEN=\S*:(\d+)|restapi:\s*\{?[^}]{0,200}?listen: *\S*:(\d+)")
+_PATRONI_NAMES = re.compile(r"patroni|spilo", re.IGNORECASE)
+_LISTEN_PORT = re.compile(r"PATRONI_RESTAPI_LISTEN=\S*:(\d+)|restapi:\s*\{?[^}]{0,200}?listen: *\S*:(\d+)")
 _SCOPE = re.compile(r"^(?:PATRONI_)?SCOPE=([\w.-]+)$|^\s*scope: *[\"']?([\w.-]+)", re.MULTILINE)
 
 
-def _under_patroni(one: DeclaredWorkload, server: Json, scope: str, record: Json | None) -> Found:
-    """`record`: None where its DCS is not Kubernetes."""
-    usual, role = PatroniSection.model_fields, _role(one)
-    port = _port(one, server)
-    told = {"scope": "" if scope == one.name else scope, "port": port, **role}
-    # With Endpoints as its DCS, Patroni itself fills in the Service of its name, which then has no selector.
-    own = one.around.index("services").by_name.get(scope)
-    writes = [*([own] if own and not own["spec"].get("selector") else []), *one.services_for("leading")]
-    entry = discovery.entry_of(one, server, writes or one.balanced)
-    entry |= discovery.read_service(one, port=entry.get("port", 5432))
-    entry["patroni"] = {key: value for key, value in told.items() if value != usual[key].default}
-    risks = [
-        *one.risks(server, rules.WITH_FAILOVER),
-        *(check_configuration(one.size, _config(record)) if record else ()),
-    ]
-    if one.size > 1 and not writes:
+def _draft_entry(workload: DeclaredWorkload, server: Json, scope: str, config_object: Json | None) -> Found:
+    """Draft the profile entry for a Patroni cluster. `config_object` is None if its DCS is not Kubernetes."""
+    role = _find_role_label(workload)
+    port = _find_api_port(workload, server)
+    detected = {"scope": "" if scope == workload.name else scope, "port": port, **role}
+    # With Endpoints as its DCS, Patroni maintains the Service named after its scope, which then has no selector.
+    scope_service = workload.around.index("services").by_name.get(scope)
+    write_services = list(workload.services_for("leading"))
+    if scope_service and not scope_service["spec"].get("selector"):
+        write_services.insert(0, scope_service)
+    entry = discovery.entry_of(workload, server, write_services or workload.balanced)
+    entry |= discovery.read_service(workload, port=entry.get("port", 5432))
+    fields = PatroniSection.model_fields
+    entry["patroni"] = {key: value for key, value in detected.items() if value != fields[key].default}
+    risks = list(workload.risks(server, rules.WITH_FAILOVER))
+    if config_object:
+        risks.extend(check_configuration(workload.size, _parse_config(config_object)))
+    if workload.size > 1 and not write_services:
         risks.append(rules.writes_reach_replicas(entry))
-    unseen = [] if role else ["the label of its leader: there is no primary just now, so look again in a minute"]
-    if record is None:
-        unseen = ["its failover settings, which are not kept in Kubernetes: `holdfast profile check` asks Patroni"]
-    found = discovery.described(one, server, "which Patroni fails over", entry, risks, unseen, ports=[port])
-    return replace(found, name=scope if one.others else found.name, changes=fixes_for(one, server, scope, role))
+    undetected = []
+    if config_object is None:
+        undetected.append(
+            "its failover settings, which are not kept in Kubernetes: `holdfast profile check` asks Patroni"
+        )
+    elif not role:
+        undetected.append("the role label of its primary: there is no primary at the moment, so try again in a minute")
+    draft = discovery.described(workload, server, "with failover by Patroni", entry, risks, undetected, ports=[port])
+    name = scope if workload.others else draft.name
+    return replace(draft, name=name, changes=fixes_for(workload, server, scope, role))
 
 
-def _port(one: DeclaredWorkload, server: Json) -> int:
-    """Of its API: by its settings, or else by the probe that asks it."""
-    if said := _LISTENS.search(one.text(server)):
-        return int(said[1] or said[2])
-    asked = [server.get(kind, {}).get("httpGet", {}) for kind in ("readinessProbe", "livenessProbe")]
-    ports = [its["port"] for its in asked if its.get("path") in ("/readiness", "/liveness")]
-    return one.target({"port": 8008, "targetPort": ports[0]}) if ports else 8008
+def _find_api_port(workload: DeclaredWorkload, server: Json) -> int:
+    """Return the port of Patroni's REST API, from its configuration or else from the container's probes."""
+    if match := _LISTEN_PORT.search(workload.text(server)):
+        return int(match[1] or match[2])
+    probes = [server.get(kind, {}).get("httpGet", {}) for kind in ("readinessProbe", "livenessProbe")]
+    ports = [probe["port"] for probe in probes if probe.get("path") in ("/readiness", "/liveness")]
+    return workload.target({"port": 8008, "targetPort": ports[0]}) if ports else 8008
 
 
-def _record(one: DeclaredWorkload) -> Json | None:
-    """Where Patroni keeps its settings: an object whose label for the scope the members have, too."""
-    for body in (*one.around.all("endpoints"), *one.around.all("configmaps")):
+def _find_config_object(workload: DeclaredWorkload) -> Json | None:
+    """Return the Endpoints or ConfigMap with Patroni's dynamic configuration for this workload, or None.
+
+    The object shares the label for Patroni's scope with the members.
+    """
+    for body in (*workload.around.all("endpoints"), *workload.around.all("configmaps")):
         metadata = body["metadata"]
         if "initialize" in (metadata.get("annotations") or {}) and metadata["name"].endswith("-config"):
             labels, scope = metadata.get("labels") or {}, metadata["name"].removesuffix("-config")
-            of_scope = {key: value for key, value in labels.items() if value == scope}
-            if labels.items() <= one.labels.items() or of_scope.items() & one.labels.items():
+            scope_labels = {key: value for key, value in labels.items() if value == scope}
+            if labels.items() <= workload.labels.items() or scope_labels.items() & workload.labels.items():
                 return dict(body)
     return None
 
 
-def _config(record: Json) -> Mapping[str, Any]:
-    found: Mapping[str, Any] = json.loads(record["metadata"]["annotations"].get("config") or "{}")
-    return found
+def _parse_config(config_object: Json) -> Mapping[str, Any]:
+    """Return Patroni's dynamic configuration from the annotation of its `<scope>-config` object."""
+    config: Mapping[str, Any] = json.loads(config_object["metadata"]["annotations"].get("config") or "{}")
+    return config
 
 
-def _role(one: DeclaredWorkload) -> dict[str, str]:
-    """The role label and its value on the primary, from a pod's labels or a Service's selector."""
-    known = [pod["metadata"].get("labels") or {} for pod in one.pods]
-    known += [service["spec"]["selector"] for service in one.services]
-    for labels in known:
+def _find_role_label(workload: DeclaredWorkload) -> dict[str, str]:
+    """Return the profile keys for the role label and its value on the primary, or an empty dict if none is found."""
+    label_sets = [pod["metadata"].get("labels") or {} for pod in workload.pods]
+    label_sets += [service["spec"]["selector"] for service in workload.services]
+    for labels in label_sets:
         for key, value in labels.items():
             if pattern("any.leading").fullmatch(value) and is_role(key):
                 return {"role_label": key, "leader": value}
@@ -102,16 +113,17 @@ def _role(one: DeclaredWorkload) -> dict[str, str]:
 
 
 def _discover(_: Namespace, servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
-    """All workloads of one scope are one database."""
+    """Yield a draft profile entry for each Patroni cluster. Workloads with the same Patroni scope form one."""
     members: dict[str, list[DeclaredWorkload]] = {}
-    for one, server in servers.items():
-        if record := _record(one):
-            members.setdefault(record["metadata"]["name"].removesuffix("-config"), []).append(one)
-        elif _SIGNS.search(text := one.text(server)):
-            said = _SCOPE.search(text)
-            members.setdefault(said[1] or said[2] if said else one.name, []).append(one)
+    for workload, server in servers.items():
+        if config_object := _find_config_object(workload):
+            members.setdefault(config_object["metadata"]["name"].removesuffix("-config"), []).append(workload)
+        elif _PATRONI_NAMES.search(text := workload.text(server)):
+            match = _SCOPE.search(text)
+            scope = (match[1] or match[2]) if match else workload.name
+            members.setdefault(scope, []).append(workload)
     for scope, group in members.items():
-        yield _under_patroni(merged(group), servers[group[0]], scope, _record(group[0]))
+        yield _draft_entry(merged(group), servers[group[0]], scope, _find_config_object(group[0]))
 
 
 KIND = ManagerKind(PatroniSection, Patroni, _discover, processes=[SUPERVISOR])

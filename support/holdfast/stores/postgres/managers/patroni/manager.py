@@ -1,4 +1,4 @@
-"""Patroni, which runs in each member's pod: its DCS records in Kubernetes, and its REST API."""
+"""Reads Patroni's state from its DCS objects in Kubernetes, and from the REST API in each member's pod."""
 
 from __future__ import annotations
 
@@ -20,113 +20,153 @@ from holdfast.stores.postgres.managers.patroni.section import PatroniSection
 from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
 from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
 
-_ASK_S = 3.0  # seconds; one that is well answers in milliseconds
-_LEADING = ("leader", "master", "primary", "standby_leader")
-_RUNNING = ("running", "streaming", "in archive recovery")
-# What OpenSSL says of an answer that is no TLS.
+_REQUEST_TIMEOUT_S = 3.0  # a healthy member responds in milliseconds
+_PRIMARY_ROLES = ("leader", "master", "primary", "standby_leader")
+_RUNNING_STATES = ("running", "streaming", "in archive recovery")
+# OpenSSL's errors for a response that is not TLS.
 _NO_TLS = re.compile(
     r"wrong.version.number|record.layer.failure|packet.length.too.long|unknown.protocol", re.IGNORECASE
 )
-_CERTIFICATE = "Its REST API must answer GET without a client certificate: `restapi.verify_client: optional`."
+_CERTIFICATE_REMEDY = (
+    "Let Patroni's REST API accept GET without a client certificate: `restapi.verify_client: optional`."
+)
 
 
 class Patroni:
-    """See Manager."""
+    """The `Manager` for Patroni, which reports the primary and the settings, and requests switchovers."""
 
     repoints_replicas = True
     mode_name = "synchronous_mode"
 
     def __init__(self, database: Store, entry: PatroniSection) -> None:
         self._database, self._entry, self._system = database, entry, database.system
-        self._access = Access(database, entry.port, "patroni.port", _CERTIFICATE, [database.entry.port])
-        self._scheme = ""  # of its API, once that has answered
+        self._access = Access(database, entry.port, "patroni.port", _CERTIFICATE_REMEDY, [database.entry.port])
+        self._scheme = ""  # "http" or "https", once the API has responded
 
     def leader(self, address: Json) -> str:
-        """Often its record is on that very object, so that both change at the same moment."""
-        named = str((address["metadata"].get("annotations") or {}).get("leader", "")) or self._noted("", "leader")
-        return named or next(iter(self._told_as(*_LEADING)), "")
+        """Return the name of the primary that Patroni has recorded, or an empty string.
+
+        `address` is the write Service's Endpoints object. Patroni often keeps its leader key there, so reading it first
+        gives a name and an address from the same moment.
+        """
+        name = str((address["metadata"].get("annotations") or {}).get("leader", "")) or self._read_annotation(
+            "", "leader"
+        )
+        return name or next(iter(self._members_with_role(*_PRIMARY_ROLES)), "")
 
     def renewal(self) -> str:
-        """When the leader lease was last renewed; empty where the DCS is not Kubernetes."""
-        return self._noted("", "renewTime")
+        """Return when the leader lease was last renewed, or an empty string if the DCS is not Kubernetes."""
+        return self._read_annotation("", "renewTime")
 
     def synchronous(self) -> str | None:
-        return self._noted("-sync", "sync_standby") or ",".join(self._told_as("sync_standby", "quorum_standby"))
+        """Return the names of the synchronous replicas, separated by commas."""
+        return self._read_annotation("-sync", "sync_standby") or ",".join(
+            self._members_with_role("sync_standby", "quorum_standby")
+        )
 
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
-        answer = self._ask(pod, "/cluster", within)
-        foreign = answer.status < 500 and not (isinstance(answer.body, dict) and "members" in answer.body)
-        if answer.status and foreign and not self._access.proven:  # a 5xx is Patroni's own trouble
-            seen = f"{pod.name} answers GET /cluster on port {self._entry.port} with {answer.status} and no members"
-            remedy = "Name the port of Patroni's REST API, which wants no sign-in for GET (key `patroni.port`)."
-            raise access_denied(self._database.name, seen, remedy)
-        members = (answer.body or {}).get("members", []) if isinstance(answer.body, dict) else []
-        return [str(one["name"]) for one in members if one.get("role") in _LEADING], answer.error
+        """Return the primaries that this pod's Patroni reports, and an error message if the request failed.
+
+        Raise AccessDenied if the port does not seem to be Patroni's REST API.
+        """
+        response = self._get(pod, "/cluster", within)
+        has_members = isinstance(response.body, dict) and "members" in response.body
+        is_other_service = response.status < 500 and not has_members  # a 5xx may come from an unhealthy Patroni
+        if response.status and is_other_service and not self._access.proven:
+            observation = (
+                f"GET /cluster on port {self._entry.port} of {pod.name} returned {response.status} and no members"
+            )
+            remedy = "Set `patroni.port` to the port of Patroni's REST API, which must allow GET without a login."
+            raise access_denied(self._database.name, observation, remedy)
+        members = response.body.get("members", []) if isinstance(response.body, dict) else []
+        return [str(member["name"]) for member in members if member.get("role") in _PRIMARY_ROLES], response.error
 
     def stopped(self) -> Collection[str]:
-        members = self._told("/cluster").get("members", [])
-        return [str(one["name"]) for one in members if one.get("state", "running") not in _RUNNING]
+        """Return the names of the members whose PostgreSQL server Patroni reports as not running."""
+        members = self._get_json("/cluster").get("members", [])
+        return [str(member["name"]) for member in members if member.get("state", "running") not in _RUNNING_STATES]
 
     def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+        """Raise AccessDenied if the pods' errors mean that holdfast is blocked from Patroni's REST API."""
         self._access.judge(pods, errors, running=len(pods) >= self._database.entry.least)
 
     def settings(self) -> Mapping[str, Any]:
-        settings: Mapping[str, Any] = json.loads(self._noted("-config", "config") or "{}") or self._told("/config")
+        """Return Patroni's dynamic configuration, or an empty mapping if it cannot be read."""
+        settings: Mapping[str, Any] = json.loads(self._read_annotation("-config", "config") or "{}") or self._get_json(
+            "/config"
+        )
         return settings
 
     def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+        """Return the timeouts from which the expected failover times are computed."""
         return failover_settings(settings, clients)
 
     def history(self) -> list[list[Any]]:
-        found: list[list[Any]] = json.loads(self._noted("-config", "history") or "[]") or self._told("/history")
-        return found or []
+        """Return the changes of primary, each as [old timeline, WAL position, reason, time, new primary]."""
+        entries: list[list[Any]] = json.loads(self._read_annotation("-config", "history") or "[]") or self._get_json(
+            "/history"
+        )
+        return entries or []
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        kind = PatroniSwitchover if awaited else PatroniSwitchoverRequest
+        """Return a fault that requests a switchover to `candidate`. With `awaited`, it fails unless that happens."""
+        fault_class = PatroniSwitchover if awaited else PatroniSwitchoverRequest
 
-        def leads() -> str:
-            return next(iter(self.named_by(leader, _ASK_S)[0] or ()), "")
+        def read_primary() -> str:
+            return next(iter(self.named_by(leader, _REQUEST_TIMEOUT_S)[0] or ()), "")
 
-        leads()  # which finds out the scheme
+        read_primary()  # this detects whether the API uses HTTP or HTTPS
         place, scheme = self._database.place(leader), self._scheme or "http"
-        return kind(place, leader.name, candidate, self._entry.port, scheme=scheme, leads=leads)
+        return fault_class(place, leader.name, candidate, self._entry.port, scheme=scheme, leads=read_primary)
 
     def drops_slot(self, name: str) -> bool:
-        """It drops the slot of a member that has left its DCS, unless the slot is permanent."""
+        """Return whether Patroni drops this replication slot when its member leaves the DCS. Permanent slots stay."""
         members = {re.sub(r"[-.]", "_", pod.name) for pod in self._database.pods()}
         return name in members and name not in (self.settings().get("slots") or {})
 
-    def _noted(self, which: str, key: str) -> str:
-        """What it has noted in the cluster: on Endpoints or on ConfigMaps; empty when it does so elsewhere."""
+    def _read_annotation(self, suffix: str, key: str) -> str:
+        """Return an annotation of Patroni's Endpoints or ConfigMap `<scope><suffix>`, or an empty string if it has
+        none.
+        """
         scope = self._entry.scope or self._database.entry.name
-        for kind, name in (("endpoints", f"{scope}{which}"), ("configmaps", f"{scope}{which or '-leader'}")):
+        for kind, name in (("endpoints", f"{scope}{suffix}"), ("configmaps", f"{scope}{suffix or '-leader'}")):
             with contextlib.suppress(NotFound):
-                found = self._system.cluster.get(kind, name, self._system.namespace)
-                notes = found["metadata"].get("annotations") or {}
-                if key in notes:
-                    return str(notes[key])
+                body = self._system.cluster.get(kind, name, self._system.namespace)
+                values = body["metadata"].get("annotations") or {}
+                if key in values:
+                    return str(values[key])
         return ""
 
-    def _told(self, path: str) -> Any:
-        """The JSON from the first member that answers; an empty mapping when none does."""
-        answers = (self._ask(pod, path, _ASK_S) for pod in self._database.ready_pods())
-        return next((answer.body for answer in answers if answer.status == 200 and answer.body), {})
+    def _get_json(self, path: str) -> Any:
+        """GET a path of the REST API from the first member that responds. Return its JSON, or an empty dict."""
+        responses = (self._get(pod, path, _REQUEST_TIMEOUT_S) for pod in self._database.ready_pods())
+        return next((response.body for response in responses if response.status == 200 and response.body), {})
 
-    def _told_as(self, *roles: str) -> list[str]:
-        """The members with one of these roles by the REST API, where the DCS is not Kubernetes."""
-        if self._noted("-config", "config"):
+    def _members_with_role(self, *roles: str) -> list[str]:
+        """Return the members that have one of these roles according to the REST API.
+
+        Return an empty list if the DCS is Kubernetes, because its annotations are used then.
+        """
+        if self._read_annotation("-config", "config"):
             return []
-        return [str(one["name"]) for one in self._told("/cluster").get("members", []) if one.get("role") in roles]
+        return [
+            str(member["name"])
+            for member in self._get_json("/cluster").get("members", [])
+            if member.get("role") in roles
+        ]
 
-    def _ask(self, pod: Pod, path: str, within: float) -> HttpResponse:
-        """TLS is tried first: Patroni logs an error for plain HTTP on its HTTPS port, and none the other way round."""
+    def _get(self, pod: Pod, path: str, within: float) -> HttpResponse:
+        """Send a GET request to a pod's Patroni API, detecting the scheme on first use.
+
+        HTTPS is tried first: Patroni logs an error for plain HTTP on an HTTPS port, but none the other way round.
+        """
         for scheme in [self._scheme] if self._scheme else ("https", "http"):
             url = f"{scheme}://{with_port(pod.ip, self._entry.port)}{path}"
-            came = self._system.observer.ask_http(url, within=within)
-            if came.status:
+            result = self._system.observer.ask_http(url, within=within)
+            if result.status:
                 self._scheme = scheme
-            if self._scheme or not _NO_TLS.search(came.error):
+            if self._scheme or not _NO_TLS.search(result.error):
                 break
         return HttpResponse(
-            "GET", path, came.status or 0, came.text, came.headers or {}, came.duration, came.error or ""
+            "GET", path, result.status or 0, result.text, result.headers or {}, result.duration, result.error or ""
         )

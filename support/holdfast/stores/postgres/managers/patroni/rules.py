@@ -24,9 +24,10 @@ from holdfast.stores.postgres.settings import failover_settings
 
 _SYNCHRONOUS = "Set Patroni's `synchronous_mode`: a commit then waits for one replica, as long as there is one."
 _SHORTER_FAILOVER = (
-    "Set Patroni's `ttl` to 20 and `loop_wait` to 2. A primary then steps down when its DCS is silent for 8 s."
+    "Set Patroni's `ttl` to 20 and `loop_wait` to 2. A primary then steps down when it cannot reach the DCS for 8 s."
 )
-_TIMES = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8}  # the smallest ttl; loop_wait + 2 x retry_timeout fits into it
+# 20 is the smallest ttl that Patroni accepts, and loop_wait + 2 x retry_timeout must not exceed it.
+_FAST_TIMEOUTS = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8}
 
 
 def check_configuration(size: int, config: Mapping[str, Any]) -> Iterator[Finding]:
@@ -50,6 +51,7 @@ def fixes_for(workload: DeclaredWorkload, server: Json, scope: str, role: Mappin
     parameter_fixes = rules.fixes_for(workload, server, fixes.set_parameters)
 
     def drop_replica_sooner(finding: Finding) -> list[Change]:
+        """Return the fixes that shorten how long commits wait for an unresponsive synchronous replica."""
         # Patroni names another synchronous replica only in its next loop, so the loop must be short, too.
         return [*parameter_fixes[finding.rule](finding), *fixes.shorten_failover(finding)]
 
@@ -76,13 +78,15 @@ class _Fixes:
         return [self._set_options(rules.ASYNCHRONOUS, _SYNCHRONOUS, {"synchronous_mode": True})]
 
     def shorten_failover(self, _: Finding) -> list[Change]:
-        return [self._set_options(general.SLOW_FAILOVER, _SHORTER_FAILOVER, _TIMES)]
+        return [self._set_options(general.SLOW_FAILOVER, _SHORTER_FAILOVER, _FAST_TIMEOUTS)]
 
     def resume(self, _: Finding) -> list[Change]:
+        """Return the fix that ends Patroni's maintenance mode."""
         command = self._patronictl("resume", "--wait")
         return [Change("Resume Patroni, once its maintenance is over.", command, recipe="resume")]
 
     def select_only_primary(self, finding: Finding) -> list[Change]:
+        """Return the fix that adds the primary's role label to the write Service's selector, if that is possible."""
         namespace = self.workload.around
         service = namespace.index("services").by_name.get(finding.facts["service"])
         if not service or not self.role:
@@ -97,19 +101,21 @@ class _Fixes:
         return [at_source or Change(text, command, recipe=finding.rule.code)]
 
     def set_parameters(self, rule: Rule, text: str, values: Mapping[str, str]) -> Change:
+        """Return a fix that sets PostgreSQL parameters through Patroni."""
         quoted = {name: f'"{value}"' if value == "on" else value for name, value in values.items()}
         return self._edit_config(rule, text, "-p", quoted, {"postgresql": {"parameters": values}})
 
     def _set_options(self, rule: Rule, text: str, values: Mapping[str, object]) -> Change:
+        """Return a fix that sets Patroni's own options, such as `ttl`."""
         return self._edit_config(rule, text, "-s", values, {"patroni": values})
 
     def _edit_config(self, rule: Rule, text: str, flag: str, values: Mapping[str, object], spec: Json) -> Change:
-        """Set `values` with patronictl, or else `spec` in the object of Zalando's operator."""
+        """Return a fix that sets `values` with patronictl, or that patches `spec` if Zalando's operator is used."""
         labels = self.workload.labels
         has_operator_labels = labels.get("application") == "spilo" and "team" in labels
         # Zalando's operator writes the settings of its own object back to Patroni.
         if self.workload.owner.startswith("postgresql/") or has_operator_labels:
-            text += f" Put it into the source of the postgresql object {self.scope}, too: the operator goes by that."
+            text += f" Also change the source of the postgresql object {self.scope}, which the operator enforces."
             command = patch(self.workload.around.name, f"postgresql/{self.scope}", {"spec": spec}, "merge")
             return Change(text, command, recipe=rule.code, installation="Zalando postgres-operator")
         arguments = []

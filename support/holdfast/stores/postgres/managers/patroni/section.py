@@ -1,4 +1,4 @@
-"""What a profile says of Patroni."""
+"""The `patroni` section of a profile."""
 
 from __future__ import annotations
 
@@ -13,18 +13,19 @@ class PatroniSection(ManagerSection):
     recovers_from_outage = True
 
     scope: str = Field("", pattern=r"^(\w[\w.-]*)?$")
-    """the name of the cluster in Patroni's own records; empty: that of the StatefulSet"""
+    """Patroni's name for the cluster; empty: the name of the StatefulSet"""
     port: int = Field(8008, ge=0, le=65535)
     """the port of Patroni's API"""
     role_label: str = "role"
     """the pod label that holds the role"""
     leader: str = "primary"
-    """the value of that label at the primary; Patroni before version 4 says master"""
+    """the value of that label on the primary; Patroni before version 4 uses master"""
     follower: str = "replica"
-    """the value of that label at the others"""
+    """the value of that label on the replicas"""
 
     @property
     def roles(self) -> tuple[str, str, str]:
+        """The pod label that holds the role, and its values on the primary and on a replica."""
         return self.role_label, self.leader, self.follower
 
     @property

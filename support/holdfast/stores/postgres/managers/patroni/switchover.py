@@ -14,89 +14,94 @@ from holdfast.faults.processes import ExecFault, Place
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 
-_COMMAND_S = 30.0  # seconds; Patroni answers a handover when it is done
-# The credentials stay in the container. Where curl has none or is missing, patronictl knows them.
+_COMMAND_TIMEOUT_S = 30.0  # Patroni responds only when the switchover has finished
+# The credentials never leave the container. If curl is missing or is not authorised, patronictl is used instead.
 _SWITCHOVER = """
 export no_proxy='*'
-said=$(curl --silent --show-error --fail-with-body --insecure --request POST --data "$1" \
+output=$(curl --silent --show-error --fail-with-body --insecure --request POST --data "$1" \
     --user "$PATRONI_RESTAPI_USERNAME:$PATRONI_RESTAPI_PASSWORD" {scheme}://localhost:{port}/switchover 2>&1)
 code=$?
-case "$code $said" in
+case "$code $output" in
     "22 "*"error: 40"[13]*) ;;
-    "0 "*|"22 "*) echo "$said"; exit $code ;;
+    "0 "*|"22 "*) echo "$output"; exit $code ;;
 esac
-command -v patronictl >/dev/null || {{ echo "$said, and there is no patronictl"; exit 1; }}
-said=$(patronictl switchover --force ${{2:+--candidate "$2"}} 2>&1) || {{ echo "$said"; exit 1; }}
-case "$said" in *"Switchover failed"*) echo "$said"; exit 22 ;; esac
+command -v patronictl >/dev/null || {{ echo "$output, and there is no patronictl"; exit 1; }}
+output=$(patronictl switchover --force ${{2:+--candidate "$2"}} 2>&1) || {{ echo "$output"; exit 1; }}
+case "$output" in *"Switchover failed"*) echo "$output"; exit 22 ;; esac
 """
-_HTTP_ERROR = 22  # how curl ends when the answer is a refusal
+_HTTP_ERROR = 22  # curl's exit code for an HTTP error status
 
 
-class _Refused(FaultFailed):
-    """The answer was no."""
+class _SwitchoverRejected(FaultFailed):
+    """Patroni rejected the switchover request."""
 
 
 @dataclass(slots=True)
 class PatroniSwitchover(ExecFault, NothingToRevert):
-    """A switchover, requested in `place`, to `candidate` or to a member of Patroni's choice."""
+    """A fault that requests a switchover from the container `place`. Without `candidate`, Patroni picks a replica."""
 
     place: Place
     leader: str
     candidate: str = ""
-    port: int = 8008  # of the supervisor's API
+    port: int = 8008  # of Patroni's REST API
     scheme: str = field(default="http", kw_only=True)
-    leads: Callable[[], str] = field(kw_only=True)  # names the primary
+    leads: Callable[[], str] = field(kw_only=True)  # returns the name of the current primary
     kind: str = field(default="database-switchover", init=False)
-    why: str = field(default="every member may lead", init=False)
+    why: str = field(default="any member may be the primary", init=False)
 
     @property
     def target(self) -> str:
-        return f"leader {self.leader}{' to ' + self.candidate if self.candidate else ''}"
+        return f"leader {self.leader} to {self.candidate}" if self.candidate else f"leader {self.leader}"
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise FaultFailed unless the expected member is the primary. Return a description of the state."""
         del cluster
-        found = self.leads()
-        if found != self.leader:
-            raise FaultFailed(f"{found or 'nobody'} leads, not {self.leader}")
-        return f"{found} leads"
+        primary = self.leads()
+        if primary != self.leader:
+            raise FaultFailed(f"expected {self.leader} to be the primary, but {primary or 'no member'} is")
+        return f"{primary} is the primary"
 
     def inject(self, cluster: Cluster) -> None:
-        wish = {"leader": self.leader} | ({"candidate": self.candidate} if self.candidate else {})
+        """Send the switchover request. Raise FaultFailed if it fails or Patroni rejects it."""
+        request = {"leader": self.leader}
+        if self.candidate:
+            request["candidate"] = self.candidate
         script = _SWITCHOVER.format(scheme=self.scheme, port=self.port)
-        place, command = self.place, ["sh", "-c", script, "sh", json.dumps(wish), self.candidate]
-        answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
-        output = f"{place}: {' '.join((answer.stderr + answer.stdout).split())}"
-        if answer.code == _HTTP_ERROR:  # not for a 401, by which nothing was decided
-            raise _Refused(output)
-        if answer.code:
+        place, command = self.place, ["sh", "-c", script, "sh", json.dumps(request), self.candidate]
+        result = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_TIMEOUT_S)
+        output = f"{place}: {' '.join((result.stderr + result.stdout).split())}"
+        if result.code == _HTTP_ERROR:  # never for a 401, which is not a decision about the switchover
+            raise _SwitchoverRejected(output)
+        if result.code:
             raise FaultFailed(output)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Another member is primary."""
+        """Wait until another member is the primary, and return a message that names it."""
         del cluster
 
-        def look(_: Deadline) -> str:
-            return self.leads() or self.leader  # no primary for a moment: not switched over yet
+        def read_primary(_: Deadline) -> str:
+            return self.leads() or self.leader  # while there is no primary, the switchover has not finished
 
-        wanted = equal_to(self.candidate) if self.candidate else not_(equal_to(self.leader))
-        found = seen(look, wanted, within, "Another database member must lead")
-        return f"{found} leads instead of {self.leader}"
+        matcher = equal_to(self.candidate) if self.candidate else not_(equal_to(self.leader))
+        primary = seen(read_primary, matcher, within, "Another database member must become the primary")
+        return f"{primary} has replaced {self.leader} as the primary"
 
 
 @dataclass(slots=True)
 class PatroniSwitchoverRequest(PatroniSwitchover):
-    """A planned handover that is asked for and no more: whether it came about is for the promise to say."""
+    """A fault that only requests a switchover. A later step checks whether the primary changed."""
 
-    answer: str = field(default="", init=False)  # what the supervisor said, in its own words
+    answer: str = field(default="", init=False)  # "accepted", or Patroni's error message
 
     def inject(self, cluster: Cluster) -> None:
-        """Asks for the handover; a refusal is an answer. Raises FaultFailed when none came."""
+        """Request the switchover and store the response, even a rejection. Raise FaultFailed if there is none."""
         try:
             PatroniSwitchover.inject(self, cluster)
             self.answer = "accepted"
-        except _Refused as refused:
-            self.answer = str(refused)
+        except _SwitchoverRejected as error:
+            self.answer = str(error)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Return a message with Patroni's response, without waiting for a new primary."""
         del cluster, within
-        return f"the supervisor of {self.leader} was asked: {self.answer}"
+        return f"Patroni on {self.leader} responded to the switchover request: {self.answer}"

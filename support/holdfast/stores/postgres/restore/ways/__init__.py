@@ -1,1 +1,1 @@
-"""One folder for each way to restore; its name is the key under `restore`."""
+"""The restore methods. Each folder holds one, and is named after its key under `restore`."""

@@ -1,1 +1,1 @@
-"""The way to restore by CloudNativePG's own recovery, from an archive of Barman Cloud."""
+"""The restore method `cnpg`, which has CloudNativePG recover a Barman Cloud archive."""

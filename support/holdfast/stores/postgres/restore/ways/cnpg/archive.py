@@ -1,4 +1,4 @@
-"""Where a live Cluster archives: by its own `barmanObjectStore`, or by the Barman Cloud plugin's ObjectStore."""
+"""Finds a Cluster's archive, in its `barmanObjectStore` or in the Barman Cloud plugin's ObjectStore."""
 
 from __future__ import annotations
 
@@ -24,37 +24,46 @@ class Archive:
     sidecar: Json = field(default_factory=dict)  # the plugin's `instanceSidecarConfiguration`
 
     def secrets(self) -> list[Json]:
-        """The name and key of each credential; none with workload identity."""
-        parts = (part for kind in _CREDENTIALS for part in (self.store.get(kind) or {}).values())
-        return [part for part in parts if isinstance(part, dict)]
+        """Return the Secret reference (name and key) of each credential. There are none with workload identity."""
+        references: list[Json] = []
+        for kind in _CREDENTIALS:
+            values = (self.store.get(kind) or {}).values()
+            references.extend(value for value in values if isinstance(value, dict))
+        return references
 
-    def read_as(self, credentials: str, authority: str, url: str) -> Archive:
-        """The same from another namespace: with these Secrets, and at this `endpointURL`."""
-        other = copy.deepcopy(self)
-        for place in other.secrets():
-            place["name"] = credentials
-        if other.store.get("endpointCA"):
-            other.store["endpointCA"]["name"] = authority
+    def read_as(self, credentials_secret: str, ca_secret: str, url: str) -> Archive:
+        """Return this archive's configuration for another namespace, with different Secret names and `endpointURL`."""
+        archive = copy.deepcopy(self)
+        for reference in archive.secrets():
+            reference["name"] = credentials_secret
+        if archive.store.get("endpointCA"):
+            archive.store["endpointCA"]["name"] = ca_secret
         if url:
-            other.store["endpointURL"] = url
-        return other
+            archive.store["endpointURL"] = url
+        return archive
 
 
 def archive_of(cluster: Cluster, live: Json) -> Archive | None:
-    """None if the Cluster has no archive. Raises Refusal for one that is not Barman's, and ApiError."""
+    """Return the Barman Cloud archive of the Cluster object `live`, or None if it has none.
+
+    Raise Refusal if it is backed up by something else, and ApiError if the ObjectStore cannot be read.
+    """
     name, namespace, spec = live["metadata"]["name"], live["metadata"]["namespace"], live["spec"]
-    plugins = {one["name"]: one for one in spec.get("plugins") or [] if one.get("enabled", True)}
-    archiver = next((key for key, one in plugins.items() if one.get("isWALArchiver")), "")
+    plugins = {plugin["name"]: plugin for plugin in spec.get("plugins") or [] if plugin.get("enabled", True)}
+    archiver = next((key for key, plugin in plugins.items() if plugin.get("isWALArchiver")), "")
     backup = spec.get("backup") or {}
     if not archiver and (store := backup.get("barmanObjectStore")):
         return Archive(store, store.get("serverName") or name)
     parameters = (plugins.get(archiver or PLUGIN) or {}).get("parameters") or {}
-    if archiver in ("", PLUGIN) and (called := parameters.get("barmanObjectName")):
-        found = find(cluster, OBJECT_STORES, called, namespace).get("spec")
-        if not found:
+    if archiver in ("", PLUGIN) and (store_name := parameters.get("barmanObjectName")):
+        store_spec = find(cluster, OBJECT_STORES, store_name, namespace).get("spec")
+        if not store_spec:
             return None
-        sidecar = found.get("instanceSidecarConfiguration") or {}
-        return Archive(found["configuration"], parameters.get("serverName") or name, by_plugin=True, sidecar=sidecar)
-    if other := archiver or ("volume snapshots" if backup.get("volumeSnapshot") else ""):
-        refuse(f"the Cluster {name} is backed up by {other}, not by Barman Cloud", "Use the way `manifest`.")
+        sidecar = store_spec.get("instanceSidecarConfiguration") or {}
+        return Archive(
+            store_spec["configuration"], parameters.get("serverName") or name, by_plugin=True, sidecar=sidecar
+        )
+    if archiver or backup.get("volumeSnapshot"):
+        tool = archiver or "volume snapshots"
+        refuse(f"the Cluster {name} is backed up by {tool}, not by Barman Cloud", "Use `restore.manifest` instead.")
     return None

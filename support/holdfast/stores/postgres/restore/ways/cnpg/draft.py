@@ -1,4 +1,7 @@
-"""Drafts the copy's objects. Only what is listed here comes from the live Cluster, so no new field can reach out."""
+"""Builds the manifests of the restored Cluster.
+
+Only the fields listed here are copied from the live Cluster, so that no future field can affect live systems.
+"""
 
 from __future__ import annotations
 
@@ -11,69 +14,81 @@ from holdfast.kube import Json
 from holdfast.stores.postgres.restore.ways.cnpg.archive import PLUGIN, Archive
 from holdfast.stores.postgres.restore.ways.cnpg.section import API, PLUGIN_API, RecoverySection
 
-_AS_LIVE = (
+_COPIED_FIELDS = (
     *("imagePullPolicy", "imagePullSecrets", "postgresUID", "postgresGID", "resources", "ephemeralVolumesSizeLimit"),
     *("seccompProfile", "podSecurityContext", "securityContext", "startDelay"),
 )
 _PLACEMENT = ("nodeSelector", "nodeAffinity", "tolerations")
-_QUIET = {"max_logical_replication_workers": "0", "cron.launch_active_jobs": "off"}
-_LEFT_OUT = ("archive_mode", "pg_failover_slots.")  # the operator sets the first by the annotation
+_NO_BACKGROUND_JOBS = {"max_logical_replication_workers": "0", "cron.launch_active_jobs": "off"}
+_OMITTED_PARAMETERS = ("archive_mode", "pg_failover_slots.")  # the operator sets the first by the annotation
 _SECRET = re.compile(r"SECRET|KEY|TOKEN|PASSWORD|CREDENTIAL|CONNECTION_STRING", re.IGNORECASE)
 _SOURCE = "archive"
 SUPERUSER = "postgres"
-_NOBODY = "holdfast_copy"  # the operator makes an owner and a database, and sets that owner's password
+_PLACEHOLDER_OWNER = "holdfast_copy"  # the operator makes an owner and a database, and sets that owner's password
 
 
 def objects_for(
     live: Json, archive: Archive, section: RecoverySection, name: str, account: Account | None
 ) -> list[Json]:
-    """`archive`: as the copy reads it. `account` gets this password in the copy; all others keep theirs."""
+    """Return the manifests of a single-instance Cluster that recovers `archive`, modelled on the Cluster `live`.
+
+    `archive` must be configured for the copy's namespace. If `account` is given, its password is set in the copy. All
+    other roles keep theirs.
+    """
     spec = live["spec"]
-    image, catalogs = _image(live, name)
-    source, stores = _source(archive, name)
+    image, catalogs = _image_fields(live, name)
+    source, stores = _source_fields(archive, name)
     azure = archive.store.get("azureCredentials") or {}
-    federated = azure.get("inheritFromAzureAD") or azure.get("useDefaultAzureCredentials")
-    bootstrap, logins = _bootstrap(name, account)
-    drafted = {
-        **_only(spec, *_AS_LIVE),
+    uses_azure_identity = azure.get("inheritFromAzureAD") or azure.get("useDefaultAzureCredentials")
+    bootstrap, login_secrets = _bootstrap_fields(name, account)
+    identity: Json = {}
+    if section.identity:
+        identity["serviceAccountTemplate"] = {"metadata": {"annotations": section.identity}}
+    labels = dict(COPY)
+    if uses_azure_identity:
+        labels["azure.workload.identity/use"] = "true"
+    copy_spec = {
+        **_pick_keys(spec, *_COPIED_FIELDS),
         **image,
-        **_volumes(spec, section.storage_class),
+        **_storage_fields(spec, section.storage_class),
         **bootstrap,
-        **({"serviceAccountTemplate": {"metadata": {"annotations": section.identity}}} if section.identity else {}),
+        **identity,
         "instances": 1,
         "enablePDB": False,
-        "inheritedMetadata": {"labels": COPY | ({"azure.workload.identity/use": "true"} if federated else {})},
-        "affinity": _only(spec.get("affinity") or {}, *_PLACEMENT),
-        "env": _plain(spec.get("env") or []),
-        "postgresql": _settings(live),
+        "inheritedMetadata": {"labels": labels},
+        "affinity": _pick_keys(spec.get("affinity") or {}, *_PLACEMENT),
+        "env": _without_credentials(spec.get("env") or []),
+        "postgresql": _postgresql_section(live),
         "externalClusters": [{"name": _SOURCE, **source}],
     }
     if section.service_account:
-        drafted["serviceAccountName"] = section.service_account
-    cluster = _object(API, "Cluster", name, spec=drafted)
+        copy_spec["serviceAccountName"] = section.service_account
+    cluster = _build_manifest(API, "Cluster", name, spec=copy_spec)
     cluster["metadata"]["annotations"] = {"cnpg.io/skipWalArchiving": "enabled"}
-    return [*logins, *catalogs, *stores, cluster]
+    return [*login_secrets, *catalogs, *stores, cluster]
 
 
 def secret(name: str, values: dict[str, str]) -> Json:
-    return _object("v1", "Secret", name, stringData=values)
+    """Return the manifest of a Secret with these plain-text values."""
+    return _build_manifest("v1", "Secret", name, stringData=values)
 
 
-def _object(api: str, kind: str, name: str, **rest: object) -> Json:
-    return {"apiVersion": api, "kind": kind, "metadata": {"name": name}, **rest}
+def _build_manifest(api_version: str, kind: str, name: str, **fields: object) -> Json:
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, **fields}
 
 
-def _only(part: Json, *keys: str) -> Json:
-    return {key: part[key] for key in keys if key in part}
+def _pick_keys(mapping: Json, *keys: str) -> Json:
+    return {key: mapping[key] for key in keys if key in mapping}
 
 
-def _plain(env: Sequence[Json]) -> list[Json]:
-    """Settings such as a region, without whatever may be the account that writes the archive."""
-    return [one for one in env if "valueFrom" not in one and not _SECRET.search(one["name"])]
+def _without_credentials(env: Sequence[Json]) -> list[Json]:
+    """Return the plain environment variables, such as a region, without any that may hold credentials."""
+    return [variable for variable in env if "valueFrom" not in variable and not _SECRET.search(variable["name"])]
 
 
-def _bootstrap(name: str, account: Account | None) -> tuple[Json, list[Json]]:
-    recovery: Json = {"source": _SOURCE, "database": _NOBODY, "owner": _NOBODY}
+def _bootstrap_fields(name: str, account: Account | None) -> tuple[Json, list[Json]]:
+    """Return the Cluster's fields for a recovery bootstrap, and the Secret with the account's password, if any."""
+    recovery: Json = {"source": _SOURCE, "database": _PLACEHOLDER_OWNER, "owner": _PLACEHOLDER_OWNER}
     spec: Json = {"bootstrap": {"recovery": recovery}}
     if account is None:
         return spec, []
@@ -86,46 +101,68 @@ def _bootstrap(name: str, account: Account | None) -> tuple[Json, list[Json]]:
     return spec, [secret(login["name"], values) | {"type": "kubernetes.io/basic-auth"}]
 
 
-def _image(live: Json, name: str) -> tuple[Json, list[Json]]:
-    """The image that runs now. A catalog says its version, which its name may not."""
+def _image_fields(live: Json, name: str) -> tuple[Json, list[Json]]:
+    """Return the Cluster's fields that select the live image, and an ImageCatalog if the live Cluster uses one.
+
+    A catalog states the major version, which the image's name may not.
+    """
     spec = live["spec"]
     image = live.get("status", {}).get("image") or spec.get("imageName")
     if not (reference := spec.get("imageCatalogRef")):
         return {"imageName": image}, []
-    catalog = _object(API, "ImageCatalog", name, spec={"images": [{"major": reference["major"], "image": image}]})
+    catalog = _build_manifest(
+        API, "ImageCatalog", name, spec={"images": [{"major": reference["major"], "image": image}]}
+    )
     return {"imageCatalogRef": reference | {"kind": "ImageCatalog", "name": name}}, [catalog]
 
 
-def _source(archive: Archive, name: str) -> tuple[Json, list[Json]]:
-    """The plugin's ObjectStore gets no `retentionPolicy`, which deletes."""
+def _source_fields(archive: Archive, name: str) -> tuple[Json, list[Json]]:
+    """Return the fields of the `externalClusters` entry for the archive, and an ObjectStore if the plugin is used.
+
+    The ObjectStore gets no `retentionPolicy`, because that would delete backups.
+    """
     if not archive.by_plugin:
         return {"barmanObjectStore": archive.store | {"serverName": archive.server}}, []
-    sidecar = _only(archive.sidecar, "resources") | {"env": _plain(archive.sidecar.get("env") or [])}
+    sidecar = _pick_keys(archive.sidecar, "resources") | {"env": _without_credentials(archive.sidecar.get("env") or [])}
     spec = {"configuration": archive.store, "instanceSidecarConfiguration": sidecar}
     plugin = {"name": PLUGIN, "parameters": {"barmanObjectName": name, "serverName": archive.server}}
-    return {"plugin": plugin}, [_object(PLUGIN_API, "ObjectStore", name, spec=spec)]
+    return {"plugin": plugin}, [_build_manifest(PLUGIN_API, "ObjectStore", name, spec=spec)]
 
 
-def _settings(live: Json) -> Json:
+def _postgresql_section(live: Json) -> Json:
+    """Return the live Cluster's `postgresql` section for the copy, with subscriptions and pg_cron jobs turned off."""
     server = live["spec"].get("postgresql") or {}
-    kept = {key: value for key, value in (server.get("parameters") or {}).items() if not key.startswith(_LEFT_OUT)}
-    resolved = _only(live.get("status", {}).get("pgDataImageInfo") or {}, "extensions")  # with the catalog's images
-    return _only(server, "shared_preload_libraries", "extensions") | resolved | {"parameters": kept | _QUIET}
+    parameters = {
+        key: value for key, value in (server.get("parameters") or {}).items() if not key.startswith(_OMITTED_PARAMETERS)
+    }
+    resolved = _pick_keys(
+        live.get("status", {}).get("pgDataImageInfo") or {}, "extensions"
+    )  # with the catalog's images
+    return (
+        _pick_keys(server, "shared_preload_libraries", "extensions")
+        | resolved
+        | {"parameters": parameters | _NO_BACKGROUND_JOBS}
+    )
 
 
-def _volumes(spec: Json, storage_class: str) -> Json:
-    """Size and class only: a `pvcTemplate` may choose volumes that exist."""
+def _storage_fields(spec: Json, storage_class: str) -> Json:
+    """Return the Cluster's storage fields with only size and class, because a `pvcTemplate` may select live volumes."""
 
-    def like(storage: Json) -> Json:
+    def size_and_class(storage: Json) -> Json:
         template = storage.get("pvcTemplate") or {}
-        size = storage.get("size") or template["resources"]["requests"]["storage"]
-        named = storage_class or storage.get("storageClass") or template.get("storageClassName")
-        return {"size": size, **({"storageClass": named} if named else {})}
+        result = {"size": storage.get("size") or template["resources"]["requests"]["storage"]}
+        if class_name := storage_class or storage.get("storageClass") or template.get("storageClassName"):
+            result["storageClass"] = class_name
+        return result
 
-    volumes = {key: like(spec[key]) for key in ("storage", "walStorage") if spec.get(key)}
-    spaces = [one | {"storage": like(one["storage"])} for one in spec.get("tablespaces") or []]
-    every = [*volumes.values(), *(one["storage"] for one in spaces)]
-    for named in [one["storageClass"] for one in every if "storageClass" in one][:1]:
-        for one in every:  # beside a named class, nothing checks that the default one deletes its volumes
-            one.setdefault("storageClass", named)
-    return volumes | ({"tablespaces": spaces} if spaces else {})
+    fields: Json = {key: size_and_class(spec[key]) for key in ("storage", "walStorage") if spec.get(key)}
+    tablespaces = [space | {"storage": size_and_class(space["storage"])} for space in spec.get("tablespaces") or []]
+    volumes = [*fields.values(), *(space["storage"] for space in tablespaces)]
+    classes = [volume["storageClass"] for volume in volumes if "storageClass" in volume]
+    if classes:
+        # Once any class is named, nothing checks that the default class deletes its volumes, so avoid the default.
+        for volume in volumes:
+            volume.setdefault("storageClass", classes[0])
+    if tablespaces:
+        fields["tablespaces"] = tablespaces
+    return fields

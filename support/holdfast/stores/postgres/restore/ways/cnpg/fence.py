@@ -1,4 +1,4 @@
-"""The holes that a copy under CloudNativePG needs in its fence: the operator, the API server, and the archive."""
+"""The NetworkPolicy rules that a restored Cluster needs for the operator, the API server and the archive."""
 
 from __future__ import annotations
 
@@ -18,47 +18,63 @@ _OPERATORS = {"namespaceSelector": {}, "podSelector": {"matchLabels": {"app.kube
 FROM_OPERATOR = {"from": [_OPERATORS], "ports": [{"port": 8000, "protocol": "TCP"}]}  # the instance's status, no SQL
 
 
-def to_api_server(cluster: Cluster, named: Sequence[Network]) -> list[Json]:
-    """By its endpoints: a NetworkPolicy does not see a Service's address. Raises Refusal and ApiError."""
-    if named:
-        return _to_networks(named)
-    found = Json()
+def to_api_server(cluster: Cluster, configured: Sequence[Network]) -> list[Json]:
+    """Return egress rules for the API server: the `configured` networks, or else its EndpointSlice's addresses.
+
+    A NetworkPolicy cannot match a Service's cluster IP. Raises Refusal and ApiError.
+    """
+    if configured:
+        return _egress_rules(configured)
+    endpoint_slice: Json = {}
     with suppress(Forbidden):
-        found = find(cluster, "endpointslices", "kubernetes", "default")
-    addresses = [str(ip_network(one)) for endpoint in found.get("endpoints") or [] for one in endpoint["addresses"]]
+        endpoint_slice = find(cluster, "endpointslices", "kubernetes", "default")
+    addresses: list[str] = []
+    for endpoint in endpoint_slice.get("endpoints") or []:
+        addresses.extend(str(ip_network(address)) for address in endpoint["addresses"])
     if not addresses:
         remedy = "Put them under `restore.cnpg.api_server`; `kubectl -n default get endpointslice kubernetes` has them."
         refuse("this account cannot read the API server's addresses, which the copy must reach", remedy)
-    return _to_networks([Network(cidr=one, port=port["port"]) for one in addresses for port in found["ports"]])
+    networks: list[Network] = []
+    for cidr in addresses:
+        networks.extend(Network(cidr=cidr, port=port["port"]) for port in endpoint_slice["ports"])
+    return _egress_rules(networks)
 
 
-def to_archive(cluster: Cluster, home: str, url: str, named: Sequence[Network]) -> tuple[str, list[Json]]:
-    """The `endpointURL` as another namespace than `home` must write it, and the rules. Raises Refusal and ApiError."""
+def to_archive(
+    cluster: Cluster, live_namespace: str, url: str, configured: Sequence[Network]
+) -> tuple[str, list[Json]]:
+    """Return the archive's URL as it resolves from another namespace, and egress rules for the archive.
+
+    Raise Refusal if it is not a Service and no networks are `configured`. May also raise ApiError.
+    """
     parts = urlsplit(url)
-    service, rules = _service(cluster, home, parts.hostname or ""), _to_networks(named)
+    service, rules = _find_service(cluster, live_namespace, parts.hostname or ""), _egress_rules(configured)
     port = parts.port or (443 if parts.scheme == "https" else 80)
-    for one in (one for one in service.get("spec", {}).get("ports") or [] if one["port"] == port):
-        if selector := service["spec"].get("selector"):
+    for service_port in service.get("spec", {}).get("ports") or []:
+        if service_port["port"] == port and (selector := service["spec"].get("selector")):
             pods = namespace_named(service["metadata"]["namespace"]) | {"podSelector": {"matchLabels": selector}}
-            rules.append({"to": [pods], "ports": [{"port": one.get("targetPort", port), "protocol": "TCP"}]})
+            rules.append({"to": [pods], "ports": [{"port": service_port.get("targetPort", port), "protocol": "TCP"}]})
     if not rules:
-        where = f"at {parts.hostname}" if url else "at its cloud"
+        location = f"at {parts.hostname}" if url else "at its cloud provider"
         remedy = "Put its networks under `restore.cnpg.archive`, such as [{cidr: 52.216.0.0/15, port: 443}]."
-        refuse(f"the copy's fence would shut out the archive {where}, which is no Service that holdfast sees", remedy)
+        refuse(f"the copy's NetworkPolicy would block the archive {location}, for which no Service was found", remedy)
     if service and parts.hostname == service["metadata"]["name"]:
-        url = parts._replace(netloc=f"{parts.hostname}.{home}.svc:{port}").geturl()
+        url = parts._replace(netloc=f"{parts.hostname}.{live_namespace}.svc:{port}").geturl()
     return url, rules
 
 
-def _service(cluster: Cluster, home: str, host: str) -> Json:
+def _find_service(cluster: Cluster, live_namespace: str, host: str) -> Json:
+    """Return the Service that a host name refers to, or an empty dict if there is none or it may not be read."""
     name, *rest = host.split(".")
     if name and rest[1:2] in ([], ["svc"]):
         with suppress(Forbidden):
-            return find(cluster, "services", name, rest[0] if rest else home)
+            return find(cluster, "services", name, rest[0] if rest else live_namespace)
     return {}
 
 
-def _to_networks(networks: Sequence[Network]) -> list[Json]:
+def _egress_rules(networks: Sequence[Network]) -> list[Json]:
+    """Return a NetworkPolicy egress rule for each network."""
     return [
-        {"to": [{"ipBlock": {"cidr": one.cidr}}], "ports": [{"port": one.port, "protocol": "TCP"}]} for one in networks
+        {"to": [{"ipBlock": {"cidr": network.cidr}}], "ports": [{"port": network.port, "protocol": "TCP"}]}
+        for network in networks
     ]

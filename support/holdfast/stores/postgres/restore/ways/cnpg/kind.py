@@ -1,4 +1,4 @@
-"""The way `cnpg`."""
+"""Registers the restore method `cnpg`."""
 
 from holdfast.stores.postgres.restore.way import WayKind
 from holdfast.stores.postgres.restore.ways.cnpg.section import RecoverySection

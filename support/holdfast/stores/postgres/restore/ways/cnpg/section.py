@@ -1,4 +1,4 @@
-"""What a profile says of CloudNativePG's recovery."""
+"""The `restore.cnpg` section of a profile."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Network(Section):
 
     @field_validator("cidr")
     @classmethod
-    def _is_a_network(cls, cidr: str) -> str:
+    def _validate_cidr(cls, cidr: str) -> str:
         return str(ip_network(cidr))
 
 
@@ -44,18 +44,21 @@ class RecoverySection(WaySection):
     storage_class: NameOrEmpty = ""
     """for the copy's volumes; empty: as the live ones"""
     archive: list[Network] = []
-    """where the archive and its sign-in are; needed unless `endpointURL` names a Service"""
+    """the networks of the archive and its authentication service; needed unless `endpointURL` names a Service"""
     api_server: list[Network] = []
     """the API server's endpoints; needed if the account may not read the EndpointSlice default/kubernetes"""
 
     @model_validator(mode="after")
-    def _has_one_identity(self) -> Self:
+    def _validate_identity(self) -> Self:
+        """Reject a section that sets both `identity` and `service_account`."""
         if self.identity and self.service_account:
             raise ValueError("set `identity` or `service_account`, not both: annotate that ServiceAccount yourself")
         return self
 
     def rbac(self) -> Rules:
+        """Return the RBAC permission to read the live ObjectStore."""
         return {"look": {"get": [OBJECT_STORES]}}
 
     def kinds(self) -> tuple[str, ...]:
+        """Return the custom resource kinds that the restore creates."""
         return CLUSTERS, CATALOGS, OBJECT_STORES

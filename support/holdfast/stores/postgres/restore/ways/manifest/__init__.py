@@ -1,1 +1,1 @@
-"""The way `manifest`: objects of the team's own restore the backup."""
+"""The restore method `manifest`, in which the team's own Kubernetes objects restore the backup."""

@@ -1,4 +1,4 @@
-"""The key `manifest`: a file with the team's own Job or objects, which are told the pin."""
+"""Restores a backup with the team's own manifests, which get the archive's state as HOLDFAST_* variables."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from holdfast.stores.postgres.restore.section import WaySection
 from holdfast.stores.postgres.restore.way import CopyPlan, Cycle, Pin, WayKind
 from holdfast.verdicts.restore import span
 
-_MOMENT = "%Y-%m-%dT%H:%M:%SZ"
+_TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"
 
 
 class ManifestSection(WaySection):
@@ -40,11 +40,11 @@ class ManifestSection(WaySection):
     file: str = Field(min_length=1)
     """YAML with the copy's objects, from the folder of holdfast.yaml"""
     server: dict[str, str] = Field(min_length=1)
-    """the labels of the pod that takes writes in the end"""
+    """the labels of the restored server's pod"""
     port: int = Field(5432, ge=1, le=65535)
     """the port of that pod"""
     user: str = ""
-    """who signs in to the copy, with the password HOLDFAST_PASSWORD; empty: the live `account`"""
+    """the user that logs in to the copy, with the password HOLDFAST_PASSWORD; empty: the live `account`"""
     cronjob: NameOrEmpty = ""
     """the CronJob that makes the backups"""
     every_s: float = Field(0, ge=0)
@@ -53,17 +53,20 @@ class ManifestSection(WaySection):
     """the operators' resources in the file, for `holdfast rights`, each as <group>/<version>/<plural>"""
 
     @model_validator(mode="after")
-    def _has_one_source(self) -> Self:
+    def _validate_keys(self) -> Self:
+        """Reject a section that sets both `cronjob` and `every_s`, or that has a malformed `custom_kinds` entry."""
         if self.cronjob and self.every_s:
             raise ValueError("name `cronjob` or `every_s`, not both")
-        if wrong := [one for one in self.custom_kinds if not re.fullmatch(r"[\w.-]+/\w+/\w+", one)]:
-            raise ValueError(f"{wrong[0]!r} is not written as <group>/<version>/<plural>")
+        if malformed := [kind for kind in self.custom_kinds if not re.fullmatch(r"[\w.-]+/\w+/\w+", kind)]:
+            raise ValueError(f"{malformed[0]!r} is not written as <group>/<version>/<plural>")
         return self
 
     def rbac(self) -> Rules:
+        """Return the RBAC permissions to read the backup CronJob and its Jobs, if there is one."""
         return {"look": {"get": ["cronjobs"], "list": ["jobs"]}} if self.cronjob else {}
 
     def kinds(self) -> tuple[str, ...]:
+        """Return the custom resource kinds that the restore creates."""
         return self.custom_kinds
 
     def workspace_files(self) -> Sequence[str]:
@@ -72,12 +75,16 @@ class ManifestSection(WaySection):
 
 @dataclass(frozen=True, slots=True)
 class ByManifest:
-    """Nothing tells whether the objects heed the pin, so what lies beyond it counts as lost."""
+    """The `RestoreMethod` that applies the team's manifests.
+
+    They may restore data that was archived after the drill's cut-off. That data still counts as lost.
+    """
 
     database: AnyPostgres
     section: ManifestSection
 
     def cycle(self) -> Cycle:
+        """Return how long a write can stay out of the backups, from `every_s`, the CronJob or `archive_timeout`."""
         if every := self.section.every_s:
             return Cycle(every, rules.RARE_BACKUP.found(f"`every_s` is {span(every)}"))
         if self.section.cronjob:
@@ -85,6 +92,7 @@ class ByManifest:
         return wal.cycle_of(self.database)
 
     def pin(self) -> Pin:
+        """Return the latest backup, according to `every_s`, the CronJob or the WAL archive."""
         if every := self.section.every_s:
             taken = self.database.system.cluster.now() - timedelta(seconds=every)
             return Pin(f"the backup as of {taken:%Y-%m-%d %H:%M:%S} UTC", taken=taken, exact=False, claimed=True)
@@ -93,72 +101,92 @@ class ByManifest:
         return wal.pin_of(self.database, exact=False)
 
     def copy(self, pin: Pin, name: str) -> CopyPlan:
+        """Return the plan with the team's manifests, with the HOLDFAST_* variables filled in."""
         database, section = self.database, self.section
-        told = {
-            "HOLDFAST_MOMENT": f"{database.system.cluster.now():{_MOMENT}}",
-            "HOLDFAST_BACKUP_BEGAN": f"{pin.taken:{_MOMENT}}" if pin.taken else "",
+        values = {
+            "HOLDFAST_MOMENT": f"{database.system.cluster.now():{_TIME_FORMAT}}",
+            "HOLDFAST_BACKUP_BEGAN": f"{pin.taken:{_TIME_FORMAT}}" if pin.taken else "",
             "HOLDFAST_LAST_WAL": pin.wal,
             "HOLDFAST_END_LSN": wal.lsn(wal.end_of(pin.wal, wal.segment_size(database))) if pin.wal else "",
             "HOLDFAST_DATABASE": database.account.database,
         }
-        variables: list[Json] = [{"name": key, "value": value} for key, value in told.items()]
-        own, account = list[Json](), None
+        variables: list[Json] = [{"name": key, "value": value} for key, value in values.items()]
+        password_secrets: list[Json] = []
+        account = None
         if section.user:
-            REDACTOR.register(password := secrets.token_hex(16))
+            password = secrets.token_hex(16)
+            REDACTOR.register(password)
             account = Account(section.user, password, database.account.database)
-            own = [{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": {"it": password}}]
+            password_secrets = [
+                {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": {"it": password}}
+            ]
             source = {"secretKeyRef": {"name": name, "key": "it"}}
             variables.append({"name": "HOLDFAST_PASSWORD", "valueFrom": source})
-        objects = [_with_variables(_filled(one, told), variables) for one in objects_in(section.file)]
-        return CopyPlan([*own, *objects], section.server, section.port, account)
+        objects = [_with_variables(_substitute(body, values), variables) for body in objects_in(section.file)]
+        return CopyPlan([*password_secrets, *objects], section.server, section.port, account)
 
     def why(self, log: str) -> Sequence[Finding]:
-        """Raises Unknown for a recovery target: a sound archive, too, may end before it."""
+        """Raise Unknown if the log shows that a recovery target was not reached. Otherwise return no causes.
+
+        Even a healthy archive may end before the target.
+        """
         if "recovery ended before configured recovery target" in log:
             raise Unknown(
                 Explanation(
-                    f"The recovery target in {self.section.file} lies beyond the archived WAL, so the copy gave up.",
-                    remedies=["Recover without a target: holdfast counts what lies beyond the pin as lost."],
+                    f"The recovery target in {self.section.file} lies beyond the archived WAL, so the restore stopped.",
+                    remedies=["Remove the recovery target. holdfast itself discounts data that was archived too late."],
                 )
             )
         return ()
 
 
 def objects_in(path: str) -> list[Json]:
-    """Those of a file of the workspace, also from a List. Raises Refusal."""
-    remedy = "Correct it, or `file` under `restore.manifest`."
+    """Return the Kubernetes objects in a YAML file of the workspace, expanding Lists. Raise Refusal if it
+    is invalid.
+    """
+    remedy = "Correct the file, or its path in `restore.manifest.file`."
     try:
         documents = list(filter(None, yaml.load_all((workspace_dir() / path).read_text("utf-8"), _Loader)))
     except (OSError, UnicodeError, yaml.YAMLError) as error:
         mark = getattr(error, "problem_mark", None)  # the error's own text quotes the line, which may be a secret
-        why = f"it is no YAML at line {mark.line + 1}" if mark else getattr(error, "strerror", "") or "it is no text"
-        raise Refusal(f"The restore's manifest {path} cannot be read: {why}.", remedy, ExitCode.USAGE) from None
-    lists = (
-        one.get("items") or [] if isinstance(one, dict) and one.get("kind") == "List" else [one] for one in documents
-    )
-    objects = [one for some in lists for one in some]
-    if not objects or not all(isinstance(one, dict) and one.get("apiVersion") and one.get("kind") for one in objects):
+        if mark:
+            reason = f"invalid YAML at line {mark.line + 1}"
+        else:
+            reason = getattr(error, "strerror", "") or "it is not a text file"
+        raise Refusal(f"The restore's manifest {path} cannot be read: {reason}.", remedy, ExitCode.USAGE) from None
+    objects: list[Json] = []
+    for document in documents:
+        if isinstance(document, dict) and document.get("kind") == "List":
+            objects.extend(document.get("items") or [])
+        else:
+            objects.append(document)
+    if not objects or not all(
+        isinstance(body, dict) and body.get("apiVersion") and body.get("kind") for body in objects
+    ):
         raise Refusal(f"The restore's manifest {path} is not made of Kubernetes objects.", remedy, ExitCode.USAGE)
     return objects
 
 
 class _Loader(yaml.SafeLoader):
-    """Leaves a date as text, as JSON needs it."""
+    """A YAML loader that keeps timestamps as strings, so that the result can be sent as JSON."""
 
 
 _Loader.add_constructor("tag:yaml.org,2002:timestamp", lambda _, node: node.value)
 
 
-def _filled(tree: Any, told: Mapping[str, str]) -> Any:
-    """With each $(NAME) replaced: an operator's resource has no variables."""
+def _substitute(tree: Any, values: Mapping[str, str]) -> Any:
+    """Replace each $(NAME) in the strings of a manifest, because custom resources have no environment variables."""
     if isinstance(tree, dict):
-        return {key: _filled(value, told) for key, value in tree.items()}
+        return {key: _substitute(value, values) for key, value in tree.items()}
     if isinstance(tree, list):
-        return [_filled(one, told) for one in tree]
-    return re.sub(r"\$\((\w+)\)", lambda one: told.get(one[1], one[0]), tree) if isinstance(tree, str) else tree
+        return [_substitute(item, values) for item in tree]
+    if isinstance(tree, str):
+        return re.sub(r"\$\((\w+)\)", lambda match: values.get(match[1], match[0]), tree)
+    return tree
 
 
 def _with_variables(body: Json, variables: Sequence[Json]) -> Json:
+    """Prepend the environment variables to every container of the manifest, in place, and return it."""
     spec = pod_in(body).get("spec") or {}
     for container in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ())):
         container["env"] = [*copy.deepcopy(variables), *(container.get("env") or ())]

@@ -1,1 +1,1 @@
-"""The way to restore the dump that a CronJob has written to a claim."""
+"""The restore method `pg_dump`, for dumps that a CronJob writes to a PersistentVolumeClaim."""

@@ -1,7 +1,7 @@
-"""Brings one dump from its claim to the copy. It runs in pods, with the standard library alone.
+"""Transfers a dump from its volume to the restored copy. It runs in pods, and uses only the standard library.
 
-`serve` runs beside the claim, which it only reads, and ends after one delivery. `fetch` runs in the copy, unpacks the
-dump, and sees that it is whole. What goes wrong is one line, `holdfast-dump <kind>: <text>`, which quotes no content.
+`serve` mounts the volume read-only, and exits after one transfer. `fetch` runs in the copy's pod, decompresses the
+dump, and checks that it is complete. An error is one line, `holdfast-dump <kind>: <text>`, which never quotes the dump.
 """
 
 from __future__ import annotations
@@ -28,113 +28,134 @@ from pathlib import Path
 from typing import IO, Any
 
 MARK = "holdfast-dump"
-MISSING, EMPTY, CUT, UNKNOWN = "missing", "empty", "cut", "unknown"  # the last says nothing of the backup
-_CHUNK, _HEAD = 1 << 20, 2048
-_EARLY_S, _LATE_S = 60, 2  # a file server has a clock of its own; Kubernetes tells whole seconds
-_SILENT_S = 60.0
-_PACKED: Mapping[bytes, Callable[[Any], Any]] = {b"\x1f\x8b": gzip.open, b"BZh": bz2.open, b"\xfd7zXZ": lzma.open}
-_DAMAGE = (EOFError, zlib.error, gzip.BadGzipFile, lzma.LZMAError)
-_LIKE_A_DUMP = re.compile(r"(sql|dump|dmp|backup|bak|tar|gz|bz2|xz)$")
-_BEGINS = re.compile(rb"^-- PostgreSQL database (cluster )?dump\r?$", re.MULTILINE)
-_ENDS = re.compile(rb"^-- PostgreSQL database (cluster )?dump complete\r?$", re.MULTILINE)
+MISSING, EMPTY, CUT, UNKNOWN = "missing", "empty", "cut", "unknown"  # error kinds; UNKNOWN is not the backup's fault
+_CHUNK_BYTES = 1 << 20
+_HEAD_BYTES = 2048
+_EARLY_S = 60  # a file server has its own clock
+_LATE_S = 2  # Kubernetes reports whole seconds
+_IO_TIMEOUT_S = 60.0
+_DECOMPRESSORS: Mapping[bytes, Callable[[Any], Any]] = {
+    b"\x1f\x8b": gzip.open,
+    b"BZh": bz2.open,
+    b"\xfd7zXZ": lzma.open,
+}
+_DECOMPRESSION_ERRORS = (EOFError, zlib.error, gzip.BadGzipFile, lzma.LZMAError)
+_DUMP_SUFFIX = re.compile(r"(sql|dump|dmp|backup|bak|tar|gz|bz2|xz)$")
+_OPENING_LINE = re.compile(rb"^-- PostgreSQL database (cluster )?dump\r?$", re.MULTILINE)
+_CLOSING_LINE = re.compile(rb"^-- PostgreSQL database (cluster )?dump complete\r?$", re.MULTILINE)
 
 
 class Trouble(Exception):
+    """An error in finding or transferring a dump. holdfast parses its message from the pod's log."""
+
     def __init__(self, kind: str, text: str) -> None:
         super().__init__(f"{MARK} {kind}: {text}")
 
 
 def format_of(head: bytes) -> str:
-    """The file's suffix in the copy: `archive` is for pg_restore, `sql` for psql; empty for what is no dump."""
+    """Detect a dump's format from its first bytes: "archive" for pg_restore, "sql" for psql, or "" for neither."""
     if head.startswith(b"PGDMP") or (head.startswith(b"toc.dat") and head[257:262] == b"ustar"):
         return "archive"
-    return "sql" if _BEGINS.search(head) else ""
+    return "sql" if _OPENING_LINE.search(head) else ""
 
 
-def _unpacked(stream: io.BufferedReader[Any]) -> IO[bytes]:
+def _decompress(stream: io.BufferedReader[Any]) -> IO[bytes]:
+    """Return a stream that decompresses gzip, bzip2 or xz data, or the same stream if it is not compressed."""
     start = stream.peek(8)
-    return next((opener(stream) for magic, opener in _PACKED.items() if start.startswith(magic)), stream)
+    return next((opener(stream) for magic, opener in _DECOMPRESSORS.items() if start.startswith(magic)), stream)
 
 
 def _may_be_dump(file: Path) -> bool:
-    if _LIKE_A_DUMP.search(file.name):
+    """Return whether a file's name or first bytes suggest a dump. A damaged compressed file counts as one."""
+    if _DUMP_SUFFIX.search(file.name):
         return True
     with file.open("rb") as stream:
         try:
-            return bool(format_of(_unpacked(stream).read(_HEAD)))
-        except _DAMAGE:
+            return bool(format_of(_decompress(stream).read(_HEAD_BYTES)))
+        except _DECOMPRESSION_ERRORS:
             return True
 
 
-def choose(order: Mapping[str, Any]) -> Path:
-    """The dump written between `taken` and `finished`, or over that one by a Job that failed before `until`."""
-    folder = Path(order["folder"])
-    times = {file: file.stat().st_mtime for file in folder.glob(order["files"]) if file.is_file()}
-    since = [file for file in sorted(times, key=times.__getitem__) if times[file] >= order["taken"] - _EARLY_S]
-    dumps = [file for file in since if not file.is_symlink() and _may_be_dump(file)]
-    for end in (order["finished"], order["until"]):
-        if found := [file for file in dumps if times[file] <= end + _LATE_S]:
-            return _the_one(found, folder, order["database"])
+def choose(config: Mapping[str, Any]) -> Path:
+    """Return the dump file that the backup Job wrote. Raise `Trouble` if there is none, or if it is ambiguous.
+
+    It must have been modified between the times `taken` and `finished` in `config`. A failed Job may have overwritten
+    it, so a file from before `until` is the fallback.
+    """
+    folder = Path(config["folder"])
+    mtimes = {file: file.stat().st_mtime for file in folder.glob(config["files"]) if file.is_file()}
+    recent = [file for file in sorted(mtimes, key=mtimes.__getitem__) if mtimes[file] >= config["taken"] - _EARLY_S]
+    dumps = [file for file in recent if not file.is_symlink() and _may_be_dump(file)]
+    for end in (config["finished"], config["until"]):
+        if candidates := [file for file in dumps if mtimes[file] <= end + _LATE_S]:
+            return _select_for_database(candidates, folder, config["database"])
     if dumps:
         raise Trouble(UNKNOWN, f"a later backup has replaced the dump ({dumps[-1].name}); run the drill again")
-    if since and times[since[-1]] <= order["finished"] + _LATE_S and since[-1].stat().st_size > _HEAD:
-        raise Trouble(UNKNOWN, f"{since[-1].name} is in no format that this way reads; restore it by `manifest`")
-    for below in (folder, *folder.glob("**/*")):  # a glob is silent about a folder that it may not read
-        if below.is_dir() and below.name != "lost+found":
-            next(below.iterdir(), None)
-    newest = f"{datetime.fromtimestamp(max(times.values(), default=0), UTC):%Y-%m-%d %H:%M} UTC"
-    seen = f"the newest file is of {newest}" if times else "there is no file"
-    raise Trouble(MISSING, f"the Job has succeeded, but left no dump that matches {order['files']} ({seen})")
+    if recent and mtimes[recent[-1]] <= config["finished"] + _LATE_S and recent[-1].stat().st_size > _HEAD_BYTES:
+        raise Trouble(UNKNOWN, f"{recent[-1].name} has an unsupported format; use `restore.manifest` instead")
+    for path in (folder, *folder.glob("**/*")):  # raise for an unreadable folder, which glob silently skips
+        if path.is_dir() and path.name != "lost+found":
+            next(path.iterdir(), None)
+    newest = f"{datetime.fromtimestamp(max(mtimes.values(), default=0), UTC):%Y-%m-%d %H:%M} UTC"
+    detail = f"the newest file is from {newest}" if mtimes else "there is no file"
+    raise Trouble(MISSING, f"the Job has succeeded, but left no dump that matches {config['files']} ({detail})")
 
 
-def _the_one(files: list[Path], folder: Path, database: str) -> Path:
-    """`files`: the oldest first. Those whose names differ only in digits are of one series."""
+def _select_for_database(files: list[Path], folder: Path, database: str) -> Path:
+    """Return the newest dump of `database` among `files`, which are sorted oldest first. Raise `Trouble` if ambiguous.
+
+    Files whose names differ only in digits are versions of the same dump.
+    """
     if any(file.name == "toc.dat" for file in files):
-        raise Trouble(UNKNOWN, "this way does not read the directory format; restore it by `manifest`")
+        raise Trouble(UNKNOWN, "the directory format is not supported; use `restore.manifest` instead")
     series = {re.sub(r"\d{2,}", "", str(file.relative_to(folder))): file for file in files}
-    named = [file for name, file in series.items() if database in re.split(r"[-./]", name)]
-    named = named or [file for name, file in series.items() if database in name]
-    if len(found := named or [*series.values()]) > 1:
-        names = ", ".join(sorted(str(file.relative_to(folder)) for file in found)[:4])
-        raise Trouble(UNKNOWN, f"the Job has left several dumps ({names}); say by `files` which one is meant")
-    return found[0]
+    matching = [file for name, file in series.items() if database in re.split(r"[-./]", name)]
+    matching = matching or [file for name, file in series.items() if database in name]
+    candidates = matching or list(series.values())
+    if len(candidates) > 1:
+        names = ", ".join(sorted(str(file.relative_to(folder)) for file in candidates)[:4])
+        raise Trouble(UNKNOWN, f"the Job has left several dumps ({names}); select one with `restore.pg_dump.files`")
+    return candidates[0]
 
 
-def serve(order: Mapping[str, Any], token: str, address: tuple[str, int]) -> None:
-    """Until one request with the token is answered."""
-    answered = []
+def serve(config: Mapping[str, Any], token: str, address: tuple[str, int]) -> None:
+    """Serve the dump over HTTP until one request with the right token has been handled."""
+    handled = []
 
     class Handler(BaseHTTPRequestHandler):
-        timeout = _SILENT_S
+        timeout = _IO_TIMEOUT_S
 
         def do_GET(self) -> None:
+            """Send the dump, or 403 for a wrong token, or 409 with the reason why no dump can be sent."""
             if not hmac.compare_digest(self.headers.get("Authorization", "").encode(), token.encode()):
                 return self.send_error(403)
-            answered.append(True)
+            handled.append(True)
             try:
-                file = choose(order)
+                file = choose(config)
                 stream = file.open("rb")
             except (Trouble, OSError, ValueError) as error:
-                why = f"user {os.getuid()} cannot read the dumps ({error}); give the CronJob's pod a `runAsUser`"
-                words = str(error if isinstance(error, Trouble) else Trouble(UNKNOWN, why)).encode(errors="replace")
-                self._begin(409, len(words), "")
-                self.wfile.write(words)
+                reason = f"user {os.getuid()} cannot read the dumps ({error}); give the CronJob's pod a `runAsUser`"
+                message = str(error if isinstance(error, Trouble) else Trouble(UNKNOWN, reason)).encode(
+                    errors="replace"
+                )
+                self._send_headers(409, len(message), "")
+                self.wfile.write(message)
                 return None
             with stream:
-                return self._deliver(stream, file.name)
+                return self._send_file(stream, file.name)
 
-        def _deliver(self, stream: IO[bytes], name: str) -> None:
-            """The last piece is kept back if the file has changed meanwhile."""
+        def _send_file(self, stream: IO[bytes], name: str) -> None:
+            """Send the file. Withhold its last chunk if it changed meanwhile, so that the client notices."""
             before = os.fstat(stream.fileno())
-            self._begin(200, before.st_size, name)
-            piece = stream.read(_CHUNK)
-            while following := stream.read(_CHUNK):
-                self.wfile.write(piece)
-                piece = following
+            self._send_headers(200, before.st_size, name)
+            chunk = stream.read(_CHUNK_BYTES)
+            while next_chunk := stream.read(_CHUNK_BYTES):
+                self.wfile.write(chunk)
+                chunk = next_chunk
             if os.fstat(stream.fileno()).st_mtime_ns == before.st_mtime_ns:
-                self.wfile.write(piece)
+                self.wfile.write(chunk)
 
-        def _begin(self, status: int, length: int, name: str) -> None:
+        def _send_headers(self, status: int, length: int, name: str) -> None:
             self.send_response(status)
             self.send_header("Content-Length", str(length))
             self.send_header("Name", json.dumps(name))
@@ -144,81 +165,89 @@ def serve(order: Mapping[str, Any], token: str, address: tuple[str, int]) -> Non
         address_family = socket.AF_INET6 if ":" in address[0] else socket.AF_INET
 
     with Server(address, Handler) as server:
-        while not answered:
+        while not handled:
             server.handle_request()
 
 
-class _Body(io.RawIOBase):
-    """A response that tells a broken connection from the end of a file that is cut off."""
+class _CheckedBody(io.RawIOBase):
+    """A response body that raises `Trouble` if it ends early, so that this is not mistaken for a truncated dump."""
 
     def __init__(self, response: Any) -> None:
-        self._response, self._left = response, int(response.headers["Content-Length"])
+        self._response, self._remaining = response, int(response.headers["Content-Length"])
 
     def readable(self) -> bool:
         return True
 
     def readinto(self, buffer: Any) -> int:
         count: int = self._response.readinto(buffer)
-        if not count and self._left:
-            raise Trouble(UNKNOWN, "the dump has changed while it was read, or its reader has ended")
-        self._left -= count
+        if not count and self._remaining:
+            raise Trouble(UNKNOWN, "the dump has changed while it was read, or the pod that serves it has stopped")
+        self._remaining -= count
         return count
 
 
-def _ask(url: str, token: str, patience: float) -> Any:
-    opener, end = urllib.request.build_opener(urllib.request.ProxyHandler({})), time.monotonic() + patience
+def _request_dump(url: str, token: str, timeout_s: float) -> Any:
+    """Request the dump and return the response, retrying connection errors for `timeout_s`. Raises `Trouble`."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    deadline = time.monotonic() + timeout_s
     while True:
         try:
-            return opener.open(urllib.request.Request(url, headers={"Authorization": token}), timeout=_SILENT_S)  # noqa: S310
+            return opener.open(urllib.request.Request(url, headers={"Authorization": token}), timeout=_IO_TIMEOUT_S)  # noqa: S310
         except urllib.error.HTTPError as error:
             kind, _, text = error.read().decode().removeprefix(f"{MARK} ").partition(": ")
             raise (Trouble(kind, text) if error.code == 409 else Trouble(UNKNOWN, str(error))) from error
         except OSError as error:
-            if time.monotonic() > end:
-                raise Trouble(UNKNOWN, f"the pod that reads the dump does not answer at {url} ({error})") from error
+            if time.monotonic() > deadline:
+                raise Trouble(UNKNOWN, f"the pod that reads the dump does not respond at {url} ({error})") from error
             time.sleep(0.5)
 
 
-def fetch(url: str, token: str, folder: Path, patience: float) -> Path:
-    """Stores the dump unpacked, as dump.sql or dump.archive. Raises Trouble."""
-    with _ask(url, token, patience) as response:
-        what = f"{json.loads(response.headers['Name'])} ({response.headers['Content-Length']} bytes)"
+def fetch(url: str, token: str, folder: Path, timeout_s: float) -> Path:
+    """Download and decompress the dump as dump.sql or dump.archive, and return its path. Raises `Trouble`."""
+    with _request_dump(url, token, timeout_s) as response:
+        description = f"{json.loads(response.headers['Name'])} ({response.headers['Content-Length']} bytes)"
         try:
-            return _store(_unpacked(io.BufferedReader(_Body(response), _CHUNK)), folder, what)
-        except _DAMAGE as error:
-            raise Trouble(CUT, f"the dump {what} is cut off or damaged: it cannot be unpacked") from error
+            return _save_dump(_decompress(io.BufferedReader(_CheckedBody(response), _CHUNK_BYTES)), folder, description)
+        except _DECOMPRESSION_ERRORS as error:
+            raise Trouble(CUT, f"the dump {description} is cut off or damaged: it cannot be unpacked") from error
         except (OSError, HTTPException) as error:
-            raise Trouble(UNKNOWN, f"the dump {what} could not be brought to the copy ({error}); see `size`") from error
+            message = f"the dump {description} could not be transferred ({error}); check `restore.pg_dump.size`"
+            raise Trouble(UNKNOWN, message) from error
 
 
-def _store(stream: IO[bytes], folder: Path, what: str) -> Path:
-    piece = head = stream.read(_HEAD)
+def _save_dump(stream: IO[bytes], folder: Path, description: str) -> Path:
+    """Write the dump into `folder`, and return its path. Raise `Trouble` if it is empty, truncated or unsupported."""
+    chunk = head = stream.read(_HEAD_BYTES)
     if not (suffix := format_of(head)):
-        if len(head) < _HEAD:
-            raise Trouble(EMPTY, f"the dump {what} is {'no dump' if head else 'empty'}")
-        raise Trouble(UNKNOWN, f"{what} is in no format that this way reads; restore it by `manifest`")
-    # pg_dumpall ends the dump of each database like a whole one.
-    unfinished, tail = b"database cluster dump" in head, b""
-    with (file := folder / f"dump.{suffix}").open("wb") as stored:
-        while piece:
-            stored.write(piece)
-            tail = tail[-_HEAD:] + piece
+        if len(head) < _HEAD_BYTES:
+            problem = "not a PostgreSQL dump" if head else "empty"
+            raise Trouble(EMPTY, f"the dump {description} is {problem}")
+        raise Trouble(UNKNOWN, f"{description} has an unsupported format; use `restore.manifest` instead")
+    # pg_dumpall writes a closing line after each database, so look for the one that closes the whole cluster.
+    unfinished = b"database cluster dump" in head
+    tail = b""
+    file = folder / f"dump.{suffix}"
+    with file.open("wb") as stored:
+        while chunk:
+            stored.write(chunk)
+            tail = tail[-_HEAD_BYTES:] + chunk
             unfinished = unfinished and b"\n-- PostgreSQL database cluster dump complete" not in tail
-            piece = stream.read(_CHUNK)
-    if suffix == "sql" and (unfinished or not _ENDS.search(tail[-256:])):
-        raise Trouble(CUT, f"the dump {what} is cut off: it lacks its closing line")
+            chunk = stream.read(_CHUNK_BYTES)
+    if suffix == "sql" and (unfinished or not _CLOSING_LINE.search(tail[-256:])):
+        raise Trouble(CUT, f"the dump {description} is cut off: it lacks its closing line")
     return file
 
 
 def main(command: str) -> None:
-    order, token = json.loads(os.environ["ORDER"]), os.environ["TOKEN"]
+    """Run `serve` or `fetch` with the configuration from the environment, and exit with the message of any error."""
+    config, token = json.loads(os.environ["ORDER"]), os.environ["TOKEN"]
     try:
         if command == "serve":
-            serve(order, token, (os.environ["POD_IP"], order["port"]))
+            serve(config, token, (os.environ["POD_IP"], config["port"]))
         else:
-            fetch(order["url"], token, Path(order["folder"]), order["patience"])
-    except Trouble as trouble:
-        sys.exit(str(trouble))
+            fetch(config["url"], token, Path(config["folder"]), config["patience"])
+    except Trouble as error:
+        sys.exit(str(error))
 
 
 if __name__ == "__main__":

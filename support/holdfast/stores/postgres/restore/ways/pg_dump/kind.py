@@ -1,4 +1,4 @@
-"""The way `pg_dump`."""
+"""Registers the restore method `pg_dump`."""
 
 from holdfast.stores.postgres.restore.way import WayKind
 from holdfast.stores.postgres.restore.ways.pg_dump.section import DumpSection

@@ -1,4 +1,4 @@
-"""The objects that restore a dump: a reader beside its claim, and a server in the copy's namespace."""
+"""The manifests that restore a dump: a reader pod in the live namespace, and a server in the copy's namespace."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ USER = "holdfast_restore"  # the copy's superuser; no dump alters or drops it
 PORT, READER_PORT = 5432, 8080
 DUMPS, WORK = "/dumps", "/work"
 _HERE, _CODE = Path(__file__).parent, "/holdfast"
-_SMALL = {"requests": {"cpu": "20m", "memory": "48Mi"}, "limits": {"memory": "192Mi"}}
-_CONFINED = {"readOnlyRootFilesystem": True, "allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
+_TRANSFER_RESOURCES = {"requests": {"cpu": "20m", "memory": "48Mi"}, "limits": {"memory": "192Mi"}}
+_RESTRICTED = {"readOnlyRootFilesystem": True, "allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 _PLACEMENT = ("nodeSelector", "tolerations")
 
 
 @dataclass(frozen=True, slots=True)
 class Objects:
-    """Of one drill."""
+    """Builds the manifests for one restore of a dump."""
 
     name: str
     source: Source
@@ -38,30 +38,47 @@ class Objects:
     def server_labels(self) -> dict[str, str]:
         return {"holdfast.dev/dump-server": self.name}
 
-    def reader(self, job: Json, mount: Json, claim: str, node: str, order: Json) -> list[Json]:
-        """It reads as the user of the pod `job`. `node`: where the claim is attached already."""
+    def reader(self, job_spec: Json, mount: Json, claim: str, node: str, config: Json) -> list[Json]:
+        """Return the manifests of the pod and Service that serve the dump from the PersistentVolumeClaim `claim`.
+
+        The pod runs as the same user as the backup Job. If `node` is set, the volume is attached there, and so the pod
+        must run there.
+        """
         name, labels = self.reader_name, {"holdfast.dev/dump-reader": self.name}
-        container = self._courier(name, "serve", order | {"folder": DUMPS, "port": READER_PORT}) | PROBES
+        container = self._transfer_container(name, "serve", config | {"folder": DUMPS, "port": READER_PORT}) | PROBES
         container["env"].append({"name": "POD_IP", "valueFrom": {"fieldRef": {"fieldPath": "status.podIP"}}})
-        below = {"subPath": mount["subPath"]} if mount.get("subPath") else {}
-        container["volumeMounts"].append({"name": "dumps", "mountPath": DUMPS, "readOnly": True, **below})
+        sub_path = {"subPath": mount["subPath"]} if mount.get("subPath") else {}
+        container["volumeMounts"].append({"name": "dumps", "mountPath": DUMPS, "readOnly": True, **sub_path})
         volume = {"name": "dumps", "persistentVolumeClaim": {"claimName": claim, "readOnly": True}}
-        spec: Json = {"containers": [container], "securityContext": self._as_user_of(job)}
+        spec: Json = {"containers": [container], "securityContext": self._security_context_of(job_spec)}
         if node:
             term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
             required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
             spec["affinity"] = {"nodeAffinity": required}
         service = {"selector": labels, "ports": [{"port": READER_PORT}], "publishNotReadyAddresses": True}
-        return [*self._shared(name), _body("Service", name, spec=service), self._pod(name, labels, job, spec, [volume])]
+        return [
+            *self._config_objects(name),
+            _build_manifest("Service", name, spec=service),
+            self._build_pod(name, labels, job_spec, spec, [volume]),
+        ]
 
     def server(
-        self, like: Json, container: Json, claim: Json, order: Json, variables: Mapping[str, str], settings: list[str]
+        self,
+        model_spec: Json,
+        container: Json,
+        claim: Json,
+        config: Json,
+        variables: Mapping[str, str],
+        settings: list[str],
     ) -> list[Json]:
-        """`like`: the pod whose placement it takes. `container`: its image and resources."""
+        """Return the manifests of the pod and volume that download the dump, load it and run PostgreSQL.
+
+        The pod takes its nodeSelector and tolerations from `model_spec`, and its image and resources from `container`.
+        """
         name, work = self.name, {"name": "work", "mountPath": WORK}
-        fetch = self._courier(name, "fetch", order | {"folder": WORK})
+        fetch = self._transfer_container(name, "fetch", config | {"folder": WORK})
         fetch["volumeMounts"].append(work)
-        plain = {"WORK": WORK, "SOCKETS": "/sockets", "PGUSER": USER, "PGPORT": str(PORT), **variables}
+        environment = {"WORK": WORK, "SOCKETS": "/sockets", "PGUSER": USER, "PGPORT": str(PORT), **variables}
         mounts: list[Json] = [
             work,
             {"name": "sockets", "mountPath": "/sockets"},
@@ -71,8 +88,11 @@ class Objects:
             mounts.append({"name": "code", "mountPath": "/etc/passwd", "subPath": "passwd", "readOnly": True})
 
         def postgres(command: str) -> Json:
-            made = _container(name, command, ["sh", f"{_CODE}/server.sh", command, *settings], plain, "PGPASSWORD")
-            return made | container | {"volumeMounts": [*made["volumeMounts"], *mounts]}
+            """Return a container that runs server.sh with this command."""
+            base = _build_container(
+                name, command, ["sh", f"{_CODE}/server.sh", command, *settings], environment, "PGPASSWORD"
+            )
+            return base | container | {"volumeMounts": [*base["volumeMounts"], *mounts]}
 
         probe = {"exec": {"command": ["sh", f"{_CODE}/server.sh", "ready"]}, "periodSeconds": 2, "timeoutSeconds": 10}
         serving = postgres("serve") | {"readinessProbe": probe}
@@ -84,36 +104,51 @@ class Objects:
             {"name": "shm", "emptyDir": {"medium": "Memory"}},
         ]
         security = self.source.security(volumes=True) | {"fsGroupChangePolicy": "OnRootMismatch"}
-        pod = self._pod(name, self.server_labels, like, spec | {"securityContext": security}, volumes)
-        return [*self._shared(name), _body("PersistentVolumeClaim", name, spec=claim), pod]
+        pod = self._build_pod(name, self.server_labels, model_spec, spec | {"securityContext": security}, volumes)
+        return [*self._config_objects(name), _build_manifest("PersistentVolumeClaim", name, spec=claim), pod]
 
-    def _as_user_of(self, job: Json) -> Json:
-        """Without an fsGroup, by which the kubelet could change the files' owner."""
-        theirs = (job.get("securityContext") or {}) | (job["containers"][0].get("securityContext") or {})
-        taken = {key: theirs[key] for key in ("runAsUser", "runAsGroup", "seLinuxOptions") if key in theirs}
-        groups = [*theirs.get("supplementalGroups", []), *([theirs["fsGroup"]] if "fsGroup" in theirs else [])]
+    def _security_context_of(self, job_spec: Json) -> Json:
+        """Return a pod security context with the user and groups of the backup Job.
+
+        It has no fsGroup, because the kubelet could then change the ownership of the dumps.
+        """
+        job_context = (job_spec.get("securityContext") or {}) | (job_spec["containers"][0].get("securityContext") or {})
+        inherited = {
+            key: job_context[key] for key in ("runAsUser", "runAsGroup", "seLinuxOptions") if key in job_context
+        }
+        groups = list(job_context.get("supplementalGroups", []))
+        if "fsGroup" in job_context:
+            groups.append(job_context["fsGroup"])
         return (
-            self.source.security() | taken | {"supplementalGroups": groups, "runAsNonRoot": taken.get("runAsUser") != 0}
+            self.source.security()
+            | inherited
+            | {"supplementalGroups": groups, "runAsNonRoot": inherited.get("runAsUser") != 0}
         )
 
-    def _courier(self, secret: str, command: str, order: Json) -> Json:
-        words, variables = ["python3", f"{_CODE}/courier.py", command], {"ORDER": json.dumps(order)}
-        image = {"image": self.source.image or OWN_IMAGE, "resources": _SMALL}
-        return _container(secret, command, words, variables, "TOKEN") | image
+    def _transfer_container(self, secret: str, command: str, config: Json) -> Json:
+        """Return a container that runs courier.py with the command `serve` or `fetch`."""
+        argv, variables = ["python3", f"{_CODE}/courier.py", command], {"ORDER": json.dumps(config)}
+        image = {"image": self.source.image or OWN_IMAGE, "resources": _TRANSFER_RESOURCES}
+        return _build_container(secret, command, argv, variables, "TOKEN") | image
 
-    def _shared(self, name: str) -> list[Json]:
-        """What the pod of this name needs."""
+    def _config_objects(self, name: str) -> list[Json]:
+        """Return the ConfigMap with the scripts, the token's Secret and the image pull Secrets for the pod `name`."""
         files = {file: (_HERE / file).read_text(encoding="utf-8") for file in ("courier.py", "server.sh")}
         files["passwd"] = f"postgres:x:{self.source.user}:{self.source.user}::{WORK}:/bin/sh\n"
-        pulling = (
-            _body("Secret", f"{name}-pull-{number}", type=one["type"], data=one["data"])
-            for number, one in enumerate(self.pull_secrets)
+        pull_secrets = (
+            _build_manifest("Secret", f"{name}-pull-{number}", type=source["type"], data=source["data"])
+            for number, source in enumerate(self.pull_secrets)
         )
         token = {"token": base64.b64encode(self.token.encode()).decode()}
-        return [_body("ConfigMap", name, data=files), _body("Secret", name, data=token), *pulling]
+        return [
+            _build_manifest("ConfigMap", name, data=files),
+            _build_manifest("Secret", name, data=token),
+            *pull_secrets,
+        ]
 
-    def _pod(self, name: str, labels: Json, like: Json, spec: Json, volumes: list[Json]) -> Json:
-        usual = {
+    def _build_pod(self, name: str, labels: Json, model_spec: Json, spec: Json, volumes: list[Json]) -> Json:
+        """Return a Pod manifest from `spec` and defaults, with the nodeSelector and tolerations of `model_spec`."""
+        defaults = {
             "restartPolicy": "Never",
             "automountServiceAccountToken": False,
             "enableServiceLinks": False,
@@ -121,23 +156,25 @@ class Objects:
             "imagePullSecrets": [{"name": f"{name}-pull-{number}"} for number in range(len(self.pull_secrets))],
             "volumes": [{"name": "code", "configMap": {"name": name}}, *volumes],
         }
-        pod = _body("Pod", name, spec={key: like[key] for key in _PLACEMENT if key in like} | usual | spec)
+        pod = _build_manifest(
+            "Pod", name, spec={key: model_spec[key] for key in _PLACEMENT if key in model_spec} | defaults | spec
+        )
         return pod | {"metadata": outside_mesh({"name": name, "labels": labels})}
 
 
-def _container(secret: str, name: str, command: list[str], variables: Mapping[str, str], token: str) -> Json:
-    """`token`: the variable that gets it."""
-    hidden = {"name": token, "valueFrom": {"secretKeyRef": {"name": secret, "key": "token"}}}
+def _build_container(secret: str, name: str, command: list[str], variables: Mapping[str, str], token_name: str) -> Json:
+    """Return a restricted container that gets the token from `secret` in the environment variable `token_name`."""
+    token_variable = {"name": token_name, "valueFrom": {"secretKeyRef": {"name": secret, "key": "token"}}}
     return {
         "name": name,
         "command": command,
         "imagePullPolicy": "IfNotPresent",
-        "env": [*({"name": key, "value": value} for key, value in variables.items()), hidden],
+        "env": [*({"name": key, "value": value} for key, value in variables.items()), token_variable],
         "terminationMessagePolicy": "FallbackToLogsOnError",
-        "securityContext": _CONFINED,
+        "securityContext": _RESTRICTED,
         "volumeMounts": [{"name": "code", "mountPath": _CODE, "readOnly": True}],
     }
 
 
-def _body(kind: str, name: str, **parts: object) -> Json:
+def _build_manifest(kind: str, name: str, **parts: object) -> Json:
     return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, **parts}

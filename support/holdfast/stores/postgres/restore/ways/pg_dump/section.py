@@ -19,19 +19,20 @@ class DumpSection(WaySection):
     cronjob: Name
     """the CronJob that writes the dumps"""
     claim: NameOrEmpty = ""
-    """the claim that has them; empty: the only one that the CronJob mounts"""
+    """the PersistentVolumeClaim with the dumps; empty: the only one that the CronJob mounts"""
     files: str = Field("**/*", pattern=r"^[^/]")
     """a glob for the dumps of this database, below the folder that the CronJob mounts"""
     image: str = ""
     """the copy's image, with server, `psql` and `pg_restore`; empty: the live server's, or else the CronJob's"""
     size: Quantity = ""
-    """of the copy's claim, for the unpacked dump and the data; empty: twice the live server's, or else 10Gi"""
+    """the size of the copy's volume, for the unpacked dump and the data; empty: twice the live one's, or else 10Gi"""
     storage_class: NameOrEmpty = ""
-    """of the copy's claim; empty: the default"""
+    """the StorageClass of the copy's volume; empty: the default"""
     settings: dict[str, str] = Field({})
     """what the copy's server needs to load the dump, such as `shared_preload_libraries`"""
 
     def rbac(self) -> Rules:
+        """Return the RBAC permissions to read the CronJob, and to run the pod that serves the dump."""
         reader = ["pods", "services", "secrets", "configmaps", "networkpolicies"]
         restoring = {"get create delete": reader, "delete": ["roles@holdfast-janitor-copy"]}
         return {"look": {"get": ["cronjobs"]}, "restores": restoring}

@@ -1,4 +1,4 @@
-"""Restores the latest dump of a CronJob. The copy never mounts the dumps' claim: a reader beside it hands one over."""
+"""Restores a CronJob's latest dump. The copy never mounts the dumps' volume: a reader pod sends it one file."""
 
 from __future__ import annotations
 
@@ -30,102 +30,128 @@ _RULES = {
     courier.CUT: rules.INCOMPLETE,
     "fails": rules.NOT_RESTORED,
 }
-_LIVE = "SELECT current_setting('server_version_num')::int / 10000 AS major, getdatabaseencoding() AS encoding"
-_READER_S = 300.0  # for the reader to start: an image may be pulled, and a disk attached
-_USUAL_SIZE = "10Gi"
+_VERSION_SQL = "SELECT current_setting('server_version_num')::int / 10000 AS major, getdatabaseencoding() AS encoding"
+_READER_START_S = 300.0  # for the reader to start: an image may be pulled, and a disk attached
+_DEFAULT_SIZE = "10Gi"
 
 
 class Dump:
-    """The way `pg_dump`."""
+    """The `RestoreMethod` for dumps that a CronJob writes to a PersistentVolumeClaim."""
 
     def __init__(self, database: AnyPostgres, section: DumpSection) -> None:
         self._database, self._system, self._section = database, database.system, section
 
     def cycle(self) -> Cycle:
+        """Return how long the CronJob's schedule can keep a write out of the dumps."""
         return schedule.cycle_of(self._system, self._section.cronjob)
 
     def pin(self) -> Pin:
-        """Not exact: the file is chosen by its time, and a later one may have been written over it."""
+        """Return the CronJob's latest successful backup. It is marked inexact, because a later dump may
+        overwrite it.
+        """
         return schedule.pin_of(self._system, self._section.cronjob, exact=False)
 
     def copy(self, pin: Pin, name: str) -> CopyPlan:
-        cluster, home, database = self._system.cluster, self._system.namespace, self._database.account.database
-        cronjob = cluster.get("cronjobs", self._section.cronjob, home)
+        """Return the plan for a pod that serves the dump, and a new server that loads it."""
+        cluster, namespace, database = self._system.cluster, self._system.namespace, self._database.account.database
+        cronjob = cluster.get("cronjobs", self._section.cronjob, namespace)
         job = cronjob["spec"]["jobTemplate"]["spec"]["template"]["spec"]
-        claim, mount = self._dumps(job)
-        live = next(iter(self._system.parts.bodies(self._database.name)), None)
-        like = live["spec"] if live else job
-        REDACTOR.register(token := secrets.token_hex(16))
-        objects = Objects(name, self._system.profile.observer, token, self._pull_secrets(like))
+        claim, mount = self._find_dump_volume(job)
+        live_pod = next(iter(self._system.parts.bodies(self._database.name)), None)
+        pod_spec = live_pod["spec"] if live_pod else job
+        token = secrets.token_hex(16)
+        REDACTOR.register(token)
+        objects = Objects(name, self._system.profile.observer, token, self._pull_secrets(pod_spec))
 
         now = cluster.now()
         finished = datetime.fromisoformat(pin.facts["finished"]) if "finished" in pin.facts else now
-        until = finished if cronjob.get("status", {}).get("active") else now  # a file in the making is no backup
+        until = finished if cronjob.get("status", {}).get("active") else now  # ignore a file still being written
         times = {"taken": pin.taken or finished, "finished": finished, "until": until}
-        choice = {key: one.timestamp() for key, one in times.items()}
-        choice_of_file = {**choice, "files": self._section.files, "database": database}
-        reader = objects.reader(job, mount, claim, self._node_with(claim), choice_of_file)
+        timestamps = {key: moment.timestamp() for key, moment in times.items()}
+        serve_config = {**timestamps, "files": self._section.files, "database": database}
+        reader = objects.reader(job, mount, claim, self._node_mounting(claim), serve_config)
 
         restore = self._database.entry.restore
-        patience = min(_READER_S, restore.rto_s / 2) if restore else _READER_S
-        order = {"url": f"http://{objects.reader_name}.{home}.svc:{READER_PORT}/", "patience": patience}
-        settings = [word for key, value in self._section.settings.items() for word in ("-c", f"{key}={value}")]
+        timeout_s = min(_READER_START_S, restore.rto_s / 2) if restore else _READER_START_S
+        fetch_config = {"url": f"http://{objects.reader_name}.{namespace}.svc:{READER_PORT}/", "patience": timeout_s}
+        settings = []
+        for key, value in self._section.settings.items():
+            settings += ["-c", f"{key}={value}"]
         variables = {"PGDATABASE": database, **self._live_settings()}
-        server = objects.server(like, self._container(like), self._claim(live), order, variables, settings)
+        server = objects.server(
+            pod_spec, self._image_and_resources(pod_spec), self._claim_spec(live_pod), fetch_config, variables, settings
+        )
         return CopyPlan(server, objects.server_labels, PORT, Account(USER, token, database), lent=reader)
 
     def why(self, log: str) -> Sequence[Finding]:
-        """Raises Unknown where the trouble is the drill's own."""
-        found = dict.fromkeys(re.findall(rf"{courier.MARK} (\w+): (.*)", log))
-        for text in (text for kind, text in found if kind not in _RULES):
-            raise Unknown(f"the dump of {self._section.cronjob} could not be tried: {text}")
-        return [_RULES[kind].found(text) for kind, text in found]
+        """Return the causes of a failed restore from its log. Raise Unknown if the backup is not at fault."""
+        errors = dict.fromkeys(re.findall(rf"{courier.MARK} (\w+): (.*)", log))
+        for kind, text in errors:
+            if kind not in _RULES:
+                raise Unknown(f"the dump of {self._section.cronjob} could not be tested: {text}")
+        return [_RULES[kind].found(text) for kind, text in errors]
 
-    def _dumps(self, job: Json) -> tuple[str, Json]:
-        """The claim, and how the CronJob mounts it."""
-        claims, named = claims_of({"spec": job}), self._section.claim
+    def _find_dump_volume(self, job: Json) -> tuple[str, Json]:
+        """Return the name of the PersistentVolumeClaim with the dumps, and its volume mount in the Job's pod spec."""
+        claims, configured = claims_of({"spec": job}), self._section.claim
         containers = [*job["containers"], *job.get("initContainers", [])]
-        mounts = [one for container in containers for one in container.get("volumeMounts") or []]
-        found = {claims[one["name"]]: one for one in reversed(mounts) if one["name"] in claims}
-        if not found:
-            self._refuse("mounts no claim", "Restore a dump that lies elsewhere by the way `manifest`.")
-        if named not in found and (named or len(found) > 1):
-            self._refuse(f"mounts {' and '.join(sorted(found))}", "Name the claim of the dumps as `pg_dump.claim`.")
-        claim = named or next(iter(found))
-        return claim, found[claim]
+        mounts: list[Json] = []
+        for container in containers:
+            mounts.extend(container.get("volumeMounts") or [])
+        mount_by_claim = {claims[mount["name"]]: mount for mount in reversed(mounts) if mount["name"] in claims}
+        if not mount_by_claim:
+            self._reject_cronjob(
+                "mounts no PersistentVolumeClaim", "For a dump that is stored elsewhere, use `restore.manifest`."
+            )
+        if configured not in mount_by_claim and (configured or len(mount_by_claim) > 1):
+            self._reject_cronjob(
+                f"mounts {' and '.join(sorted(mount_by_claim))}", "Name the claim of the dumps as `pg_dump.claim`."
+            )
+        claim = configured or next(iter(mount_by_claim))
+        return claim, mount_by_claim[claim]
 
-    def _refuse(self, why: str, remedy: str) -> NoReturn:
-        raise Refusal(f"The CronJob {self._section.cronjob} {why}.", remedy, ExitCode.USAGE)
+    def _reject_cronjob(self, problem: str, remedy: str) -> NoReturn:
+        """Raise a Refusal that reads "The CronJob <name> <problem>", with a remedy."""
+        raise Refusal(f"The CronJob {self._section.cronjob} {problem}.", remedy, ExitCode.USAGE)
 
-    def _node_with(self, claim: str) -> str:
-        """The node of a pod that has the claim mounted: most disks are attached to one node at a time."""
+    def _node_mounting(self, claim: str) -> str:
+        """Return the node of a pod that mounts the claim, or "". Most disks attach to only one node at a time."""
         pods = self._system.cluster.list("pods", self._system.namespace)
         using = (pod for pod in pods if not is_finished(pod) and claim in claims_of(pod).values())
         return str(next((pod["spec"].get("nodeName", "") for pod in using), ""))
 
-    def _container(self, like: Json) -> Json:
-        containers = like["containers"]
-        own = next((one for one in containers if one["name"] == self._database.entry.container), containers[0])
-        return {"image": self._section.image or own["image"], "resources": own.get("resources") or {}}
-
-    def _claim(self, live: Json | None) -> Json:
-        cluster, home = self._system.cluster, self._system.namespace
-        claims = (
-            cluster.get("persistentvolumeclaims", one, home) for one in (claims_of(live).values() if live else ())
+    def _image_and_resources(self, pod_spec: Json) -> Json:
+        """Return the image and resources for the restored server, by default those of the pod's database container."""
+        containers = pod_spec["containers"]
+        server = next(
+            (container for container in containers if container["name"] == self._database.entry.container),
+            containers[0],
         )
-        size = 2 * sum(amount(one["spec"]["resources"]["requests"]["storage"]) for one in claims)
-        requests = {"storage": self._section.size or (f"{int(size) >> 20}Mi" if size else _USUAL_SIZE)}
-        named = {"storageClassName": self._section.storage_class} if self._section.storage_class else {}
-        return {"accessModes": ["ReadWriteOnce"], "resources": {"requests": requests}, **named}
+        return {"image": self._section.image or server["image"], "resources": server.get("resources") or {}}
 
-    def _pull_secrets(self, like: Json) -> list[Json]:
-        places = [(one["name"], self._system.namespace) for one in like.get("imagePullSecrets") or []]
-        places += [(own, NAMESPACE)] if (own := self._system.profile.observer.pull_secret) else []
-        return [body for place in places if (body := find(self._system.cluster, "secrets", *place))]
+    def _claim_spec(self, live_pod: Json | None) -> Json:
+        """Return the spec of the copy's PersistentVolumeClaim, by default twice the size of the live pod's claims."""
+        names = claims_of(live_pod).values() if live_pod else ()
+        claims = [self._system.cluster.get("persistentvolumeclaims", name, self._system.namespace) for name in names]
+        size = 2 * sum(amount(claim["spec"]["resources"]["requests"]["storage"]) for claim in claims)
+        default_size = f"{int(size) >> 20}Mi" if size else _DEFAULT_SIZE
+        requests = {"storage": self._section.size or default_size}
+        spec: Json = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": requests}}
+        if self._section.storage_class:
+            spec["storageClassName"] = self._section.storage_class
+        return spec
+
+    def _pull_secrets(self, pod_spec: Json) -> list[Json]:
+        """Return the image pull Secrets of this pod and of the observer, skipping any that do not exist."""
+        references = [(secret["name"], self._system.namespace) for secret in pod_spec.get("imagePullSecrets") or []]
+        if observer_secret := self._system.profile.observer.pull_secret:
+            references.append((observer_secret, NAMESPACE))
+        return [body for reference in references if (body := find(self._system.cluster, "secrets", *reference))]
 
     def _live_settings(self) -> dict[str, str]:
+        """Return the live server's major version and encoding, as environment variables for server.sh."""
         try:
-            [row] = self._database.own_sql.ask(self._database.leader_address, _LIVE)
+            [row] = self._database.own_sql.ask(self._database.leader_address, _VERSION_SQL)
         except SqlError as error:
-            raise Unknown(f"the live database does not tell its version: {error}") from error
+            raise Unknown(f"the version of the live database cannot be read: {error}") from error
         return {"MAJOR": str(row["major"]), "ENCODING": str(row["encoding"])}

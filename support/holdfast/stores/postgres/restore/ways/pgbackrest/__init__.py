@@ -1,1 +1,1 @@
-"""Restores from a repository of pgBackRest, on a repository host or in an object store."""
+"""The restore method `pgbackrest`, for a repository host or an object store."""

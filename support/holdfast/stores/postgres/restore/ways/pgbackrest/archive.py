@@ -14,16 +14,16 @@ _FOLDER = re.compile(r"[0-9A-F]{16}")
 _HISTORY = re.compile(r"[0-9A-F]{8}\.history")
 _SEGMENT = re.compile(r"([0-9A-F]{24})-[0-9a-f]{40}(\.\w+)?")  # not .partial or .backup
 _UNREADABLE = 99  # the status "other" of `info`
-_OPEN_FOLDERS = 2  # the newest ones, which are listed each time
+_OPEN_FOLDERS = 2  # the newest WAL folders may still grow, so their listings are not cached
 
 
 class Unreadable(Unknown):
-    """pgBackRest runs, and cannot read the repository."""
+    """pgBackRest ran, but could not read the repository."""
 
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """What a repository holds at one moment."""
+    """The newest backup in a pgBackRest repository, and the WAL files that follow it."""
 
     backup: str  # its label
     size: int  # of its database, in bytes
@@ -33,71 +33,81 @@ class Held:
     histories: Sequence[str]
 
     def first_gap(self, segment_size: int) -> str:
-        """The first segment that is missing before the newest one, or among the backup's own; empty if none is."""
+        """Return the first WAL segment that is missing between the backup's start and the newest segment, or ""."""
         per_folder = 2**32 // segment_size
 
-        def number(name: str) -> int:
+        def segment_number(name: str) -> int:
             return int(name[8:16], 16) * per_folder + int(name[16:], 16)
 
-        timelines = {number(name): name[:8] for name in self.segments}
-        for one in range(number(self.start), max([number(self.stop), *timelines]) + 1):
-            if one not in timelines:
-                return f"{timelines.get(one - 1, self.start[:8])}{one // per_folder:08X}{one % per_folder:08X}"
+        timelines = {segment_number(name): name[:8] for name in self.segments}
+        for number in range(segment_number(self.start), max([segment_number(self.stop), *timelines]) + 1):
+            if number not in timelines:
+                timeline = timelines.get(number - 1, self.start[:8])
+                return f"{timeline}{number // per_folder:08X}{number % per_folder:08X}"
         return ""
 
     def as_lines(self) -> str:
-        """For `restore.sh`: each history file, and each run of segments as its folder, its first and its last."""
-        runs: list[tuple[str, int, int]] = []
-        for folder, last in ((name[:16], int(name[16:], 16)) for name in self.segments):
-            goes_on = runs and (runs[-1][0], runs[-1][2]) == (folder, last - 1)
-            runs.append((folder, runs.pop()[1] if goes_on else last, last))
-        return "".join(f"{line}\n" for line in (*self.histories, *(" ".join(map(str, run)) for run in runs)))
+        """Return the list of WAL files that restore.sh may fetch.
+
+        It has a line for each history file, and `<folder> <first> <last>` for each range of consecutive segments.
+        """
+        ranges: list[tuple[str, int, int]] = []
+        for name in self.segments:
+            folder, number = name[:16], int(name[16:], 16)
+            if ranges and ranges[-1][0] == folder and ranges[-1][2] == number - 1:
+                ranges[-1] = (folder, ranges[-1][1], number)
+            else:
+                ranges.append((folder, number, number))
+        lines = [*self.histories, *(f"{folder} {first} {last}" for folder, first, last in ranges)]
+        return "".join(f"{line}\n" for line in lines)
 
 
 @dataclass
 class Repository:
-    """`ask` runs pgBackRest with these words, for this stanza and repository, and returns what it prints."""
+    """Reads a pgBackRest repository. `ask` runs pgBackRest with the given arguments, and returns its output."""
 
     stanza: str
     ask: Callable[..., str]
-    _listed: dict[str, list[str]] = field(default_factory=dict)
+    _listings: dict[str, list[str]] = field(default_factory=dict)
 
     def held(self) -> Held | str:
-        """What it holds now, or why there is nothing to restore. Raises Unknown.
+        """Return the newest backup and its WAL, or a message that says why nothing can be restored. Raises Unknown.
 
-        The first answer is the moment: WAL that arrives while the rest is listed is left out.
+        The output of `pgbackrest info` sets the cut-off: WAL that arrives during the listing is left out.
         """
-        told = self._info()
-        if told["status"]["code"] == _UNREADABLE:
-            errors = [one["status"]["message"] for one in told.get("repo", [])] or [told["status"]["message"]]
+        info = self._read_info()
+        if info["status"]["code"] == _UNREADABLE:
+            errors = [repo["status"]["message"] for repo in info.get("repo", [])] or [info["status"]["message"]]
             raise Unreadable(f"pgBackRest cannot read its repository: {errors[0].splitlines()[0]}")
-        current = max((one["id"] for one in told["db"]), default=0)  # earlier ones were upgraded or replaced
-        backups = [one for one in told["backup"] if one["database"]["id"] == current]
+        current = max((database["id"] for database in info["db"]), default=0)  # older ones were upgraded or replaced
+        backups = [entry for entry in info["backup"] if entry["database"]["id"] == current]
         if not backups:
-            status = f" ({told['status']['message']})" if told["status"]["code"] else ""
+            status = f" ({info['status']['message']})" if info["status"]["code"] else ""
             return f"the stanza {self.stanza} has no finished backup of this database{status}"
-        backup = max(backups, key=lambda one: one["timestamp"]["stop"])
-        archive = next(one for one in told["archive"] if one["database"]["id"] == current)
+        backup = max(backups, key=lambda entry: entry["timestamp"]["stop"])
+        archive = next(entry for entry in info["archive"] if entry["database"]["id"] == current)
         start, stop = backup["archive"]["start"] or "", backup["archive"]["stop"] or ""
         if not start:
             return f"the backup {backup['label']} was made offline, so no WAL follows it"
         path, newest = f"archive/{self.stanza}/{archive['id']}", archive["max"] or ""
         names = self.ask("repo-ls", path).split()
-        folders = sorted(one for one in filter(_FOLDER.fullmatch, names) if start[:16] <= one <= newest[:16])
-        segments = sorted({one for one in self._segments(path, folders) if start <= one <= newest})
+        folders = sorted(name for name in filter(_FOLDER.fullmatch, names) if start[:16] <= name <= newest[:16])
+        segments = sorted({name for name in self._list_segments(path, folders) if start <= name <= newest})
         histories = sorted(filter(_HISTORY.fullmatch, names))
         return Held(backup["label"], backup["info"]["size"], start, stop, segments, histories)
 
-    def _info(self) -> Json:
-        printed = self.ask("info", "--output=json")
+    def _read_info(self) -> Json:
+        """Return the stanza's entry in the output of `pgbackrest info`. Raise Unknown if it cannot be parsed."""
+        output = self.ask("info", "--output=json")
         try:
-            (told,) = json.loads(printed[printed.find("[{") :])  # warnings come first
+            (info,) = json.loads(output[output.find("[{") :])  # warnings come first
         except ValueError as error:
             raise Unknown(f"`pgbackrest info` does not describe the stanza {self.stanza} in JSON") from error
-        return dict(told)
+        return dict(info)
 
-    def _segments(self, path: str, folders: Sequence[str]) -> Iterator[str]:
+    def _list_segments(self, path: str, folders: Sequence[str]) -> Iterator[str]:
+        """Yield the names of the WAL segments in these folders. The listings of older folders are cached."""
         for folder in folders:
-            if (place := f"{path}/{folder}") not in self._listed or folder in folders[-_OPEN_FOLDERS:]:
-                self._listed[place] = self.ask("repo-ls", place).split()
-            yield from (found[1] for found in map(_SEGMENT.fullmatch, self._listed[place]) if found)
+            if (folder_path := f"{path}/{folder}") not in self._listings or folder in folders[-_OPEN_FOLDERS:]:
+                self._listings[folder_path] = self.ask("repo-ls", folder_path).split()
+            yield from (match[1] for match in map(_SEGMENT.fullmatch, self._listings[folder_path]) if match)

@@ -12,19 +12,19 @@ from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestS
 
 PORT = 5432
 COPY, FILES, CREDENTIALS = "/holdfast/copy", "/holdfast/files", "/holdfast/credentials"
-_USUAL = {"listen_addresses": "*", "max_wal_size": "256MB"}
+_DEFAULT_SETTINGS = {"listen_addresses": "*", "max_wal_size": "256MB"}
 # These come last, and so win over the profile's settings.
-_FORCED = {
+_FORCED_SETTINGS = {
     "port": PORT,
     "unix_socket_directories": "",
     "archive_mode": "off",
-    "hot_standby": "off",  # it admits nobody until its recovery has ended
+    "hot_standby": "off",  # accept no connections until recovery has ended
     "recovery_target_timeline": "latest",
     "primary_conninfo": "",
     "synchronous_standby_names": "",
     "max_wal_senders": 0,
     "max_logical_replication_workers": 0,
-    "max_worker_processes": 0,  # pg_cron and its like
+    "max_worker_processes": 0,  # disables background workers such as pg_cron
     "lc_messages": "C",
     "log_error_verbosity": "terse",  # details quote rows
 }
@@ -32,7 +32,7 @@ _FORCED = {
 
 @dataclass(frozen=True, slots=True)
 class Restoring:
-    """One restore."""
+    """Builds the manifests for one pgBackRest restore."""
 
     name: str
     section: PgBackRestSection
@@ -46,23 +46,29 @@ class Restoring:
         return {"holdfast.dev/restored": self.name}
 
     def objects(self, live: Json, container: Json, user: tuple[int, int], size: str) -> list[Json]:
-        """`live` is the spec of the primary's pod, `container` its server, `user` the uid and gid of that."""
+        """Return the ConfigMap, Secret, PersistentVolumeClaim and Pod that restore the backup.
+
+        `live` is the spec of the primary's pod, `container` is its PostgreSQL container, and `user` is the uid and gid
+        that the server runs as.
+        """
         claim: Json = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}
-        claim |= {"storageClassName": self.section.storage_class} if self.section.storage_class else {}
+        if self.section.storage_class:
+            claim["storageClassName"] = self.section.storage_class
         encoded = {key: base64.b64encode(value.encode()).decode() for key, value in self.credentials.items()}
         parts: dict[str, Json] = {
-            "ConfigMap": {"data": self._files()},
+            "ConfigMap": {"data": self._config_files()},
             "Secret": {"data": encoded},
             "PersistentVolumeClaim": {"spec": claim},
-            "Pod": {"spec": self._pod(live, container, *user)},
+            "Pod": {"spec": self._pod_spec(live, container, *user)},
         }
         return [
             {"apiVersion": "v1", "kind": kind, "metadata": {"name": self.name, "labels": self.labels}, **part}
             for kind, part in parts.items()
         ]
 
-    def _files(self) -> dict[str, str]:
-        settings = {**_USUAL, **self.section.settings, **_FORCED}
+    def _config_files(self) -> dict[str, str]:
+        """Return the ConfigMap's files by name: the script, the list of WAL files and PostgreSQL's configuration."""
+        settings = {**_DEFAULT_SETTINGS, **self.section.settings, **_FORCED_SETTINGS}
         quoted = {key: str(value).replace("'", "''").replace("\n", " ") for key, value in settings.items()}
         return {
             "restore.sh": (files(__package__) / "restore.sh").read_text(),
@@ -72,6 +78,7 @@ class Restoring:
         }
 
     def _environment(self) -> list[Json]:
+        """Return the container's environment variables, with pgBackRest's options and credentials."""
         in_files = [key for key in self.credentials if key == "config" or key.endswith(("-file", "-gcs-key"))]
         options = {
             **self.section.options_from_outside(self.home),
@@ -84,17 +91,16 @@ class Restoring:
             "log-level-file": "off",
             "archive-async": "n",
         }
-        plain = {"COPY": COPY, "BACKUP": self.backup} | {_variable(key): value for key, value in options.items()}
-        hidden = [key for key in self.credentials if key not in in_files]
-        return [
-            *({"name": name, "value": value} for name, value in plain.items()),
-            *(
-                {"name": _variable(key), "valueFrom": {"secretKeyRef": {"name": self.name, "key": key}}}
-                for key in hidden
-            ),
-        ]
+        plain = {"COPY": COPY, "BACKUP": self.backup} | {_variable_name(key): value for key, value in options.items()}
+        variables: list[Json] = [{"name": name, "value": value} for name, value in plain.items()]
+        for key in self.credentials:
+            if key not in in_files:
+                source = {"secretKeyRef": {"name": self.name, "key": key}}
+                variables.append({"name": _variable_name(key), "valueFrom": source})
+        return variables
 
-    def _pod(self, live: Json, container: Json, uid: int, gid: int) -> Json:
+    def _pod_spec(self, live: Json, container: Json, uid: int, gid: int) -> Json:
+        """Return the spec of the restore pod, with the image, resources and placement of the live primary."""
         mounts = {"copy": COPY, "files": FILES, "credentials": CREDENTIALS}
         server = {
             "name": "postgres",
@@ -103,7 +109,9 @@ class Restoring:
             "command": ["sh", f"{FILES}/restore.sh"],
             "env": self._environment(),
             "resources": {
-                kind: _compute(sizes) for kind, sizes in container.get("resources", {}).items() if kind != "claims"
+                kind: _only_cpu_and_memory(quantities)
+                for kind, quantities in container.get("resources", {}).items()
+                if kind != "claims"
             },
             "volumeMounts": [{"name": name, "mountPath": path} for name, path in mounts.items()],
             "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
@@ -114,7 +122,7 @@ class Restoring:
         return {
             **{key: live[key] for key in ("imagePullSecrets", "nodeSelector", "tolerations") if live.get(key)},
             "restartPolicy": "Never",
-            "terminationGracePeriodSeconds": 1,  # nothing of it is kept
+            "terminationGracePeriodSeconds": 1,  # its data is discarded anyway
             "automountServiceAccountToken": False,
             "enableServiceLinks": False,
             "securityContext": identity | {"seccompProfile": {"type": "RuntimeDefault"}},
@@ -128,9 +136,10 @@ class Restoring:
         }
 
 
-def _variable(option: str) -> str:
+def _variable_name(option: str) -> str:
+    """Return the name of the environment variable that sets a pgBackRest option."""
     return f"PGBACKREST_{option.upper().replace('-', '_')}"
 
 
-def _compute(sizes: Json) -> Json:
-    return {key: value for key, value in sizes.items() if key in ("cpu", "memory")}
+def _only_cpu_and_memory(quantities: Json) -> Json:
+    return {key: value for key, value in quantities.items() if key in ("cpu", "memory")}

@@ -1,5 +1,5 @@
-# In the copy's pod: restores the backup $BACKUP below $COPY and starts PostgreSQL on it. With two arguments it is
-# that server's restore_command, which hands out only the files that `pinned` lists.
+# Restores the backup $BACKUP into $COPY and starts PostgreSQL on it. With two arguments, this script acts as that
+# server's restore_command, and fetches only the WAL files that are listed in the file `pinned`.
 set -eu
 here=$(dirname "$0")
 
@@ -17,7 +17,7 @@ if [ $# = 2 ]; then
   is_pinned "$1" || exit 1
   for _ in 1 2 3; do pgbackrest archive-get "$1" "$2" && exit 0; done
   echo "holdfast: the pinned file $1 cannot be fetched" >&2
-  exit 200 # above 125 stops the recovery; anything less would pass for the end of the archive
+  exit 200 # a code above 125 aborts recovery; a lower one would be taken as the end of the archive
 fi
 
 data=$PGBACKREST_PG1_PATH
@@ -26,7 +26,7 @@ pgbackrest restore --set="$BACKUP" --tablespace-map-all="$COPY/tablespaces"
 
 version=$(cat "$data/PG_VERSION")
 PATH=/usr/lib/postgresql/$version/bin:/usr/pgsql-$version/bin:$PATH
-# Nothing of the live configuration applies: it archives, connects to other servers, and names files that are not here.
+# Discard the live configuration: it archives, connects to other servers, and names files that are not here.
 rm -f "$data/postgresql.auto.conf" "$data/standby.signal"
 touch "$data/recovery.signal"
 prepared=$(LC_ALL=C pg_controldata "$data" | sed -n 's/^max_prepared_xacts setting: *//p')

@@ -1,4 +1,4 @@
-"""What a profile says of a repository of pgBackRest."""
+"""The `restore.pgbackrest` section of a profile."""
 
 from __future__ import annotations
 
@@ -13,28 +13,29 @@ from holdfast.profiles.values import NameOrEmpty, Quantity, SecretKey
 from holdfast.stores.postgres.restore.section import WaySection
 
 # These decide what is restored, and where to.
-_OURS = re.compile(
+_RESERVED_OPTIONS = re.compile(
     r"pg\d*-.*|stanza|repo|set|type|target.*|delta|force|db-.*clude|(link|tablespace|recovery|archive)-.*"
 )
 _SECRET = re.compile(r"repo\d+-(cipher-pass|s3-(key|key-secret|token|sse-customer-key)|azure-key)")
 _HOST_PORT, _STORAGE_PORT = 8432, 443
 
 
-def _option(name: str) -> str:
+def _validate_option(name: str) -> str:
+    """Return the name of a pgBackRest option. Raise ValueError if it is malformed, or if holdfast sets it."""
     if not re.fullmatch(r"[a-z][a-z0-9-]*", name):
         raise ValueError(
-            f"{name[:40]!r} is no option of pgBackRest; write it as in pgbackrest.conf, such as repo1-path"
+            f"{name[:40]!r} is not a pgBackRest option; write it as in pgbackrest.conf, such as repo1-path"
         )
-    if _OURS.fullmatch(name):
+    if _RESERVED_OPTIONS.fullmatch(name):
         raise ValueError(f"holdfast sets {name} itself; leave it out")
     return name
 
 
-def _network(text: str) -> str:
+def _normalise_cidr(text: str) -> str:
     return str(ip_network(text, strict=False))
 
 
-_Option = Annotated[str, AfterValidator(_option)]
+_Option = Annotated[str, AfterValidator(_validate_option)]
 _Setting = Annotated[str, StringConstraints(pattern=r"^[a-z][\w.]*$")]
 
 
@@ -49,61 +50,68 @@ class PgBackRestSection(WaySection):
     """pgBackRest's options, such as `repo1-host`; a host without a dot is a Service of the live namespace"""
     secrets: dict[_Option, SecretKey] = {}
     """options whose value or file is in a Secret, as <secret>/<key>; use credentials that can only read"""
-    networks: list[Annotated[str, AfterValidator(_network)]] = []
-    """the CIDRs of a repository that is no Service of this cluster; the copy may reach them at its port"""
+    networks: list[Annotated[str, AfterValidator(_normalise_cidr)]] = []
+    """the CIDRs of a repository that is not a Service in this cluster; the copy may reach them on its port"""
     command: list[str] = []
     """how pgBackRest is called in the live primary, to list the repository; unset: `[pgbackrest]`"""
     image: str = ""
-    """has pgBackRest, PostgreSQL 12 or later, and `sh`; unset: that of the live primary"""
+    """an image with pgBackRest, PostgreSQL 12 or later, and `sh`; unset: that of the live primary"""
     settings: dict[_Setting, str | int] = {}
     """what PostgreSQL needs to start, such as `shared_preload_libraries`; the live configuration is not used"""
     size: Quantity = ""
-    """of the copy's claim; unset: that of the live primary's claims, and at least twice the backup's"""
+    """the size of the copy's volume; unset: that of the live primary's volumes, and at least twice the backup's"""
     storage_class: NameOrEmpty = ""
-    """of that claim; unset: the cluster's default"""
+    """the StorageClass of the copy's volume; unset: the cluster's default"""
 
     @model_validator(mode="after")
-    def _can_be_reached(self) -> Self:
-        if open_ := next(filter(_SECRET.fullmatch, self.options), ""):
-            raise ValueError(f"{open_} is a secret; name it under `secrets`, as <secret>/<key>")
+    def _validate_repository(self) -> Self:
+        """Reject secrets in plain text, and a repository that the restore pod could not reach."""
+        if plain_secret := next(filter(_SECRET.fullmatch, self.options), ""):
+            raise ValueError(f"{plain_secret} is a secret; name it under `secrets`, as <secret>/<key>")
         repo = f"repo{self.repo}"
-        if self._of_repo("host") and self._of_repo("host-type") != "tls":
+        if self._repo_option("host") and self._repo_option("host-type") != "tls":
             raise ValueError(f"the copy has no SSH; serve the repository over TLS, and set {repo}-host-type: tls")
-        if not self._of_repo("host") and self._of_repo("type") not in ("s3", "gcs", "azure"):
+        if not self._repo_option("host") and self._repo_option("type") not in ("s3", "gcs", "azure"):
             raise ValueError(
                 f"`options` needs {repo}-host, or {repo}-type s3, gcs or azure; restore any other with `manifest`"
             )
         if not (self.networks or self.service("")):
-            raise ValueError("the repository is no Service (<name> or <name>.<namespace>.svc), so name its `networks`")
+            raise ValueError("the repository is not a Service (<name> or <name>.<namespace>.svc), so set `networks`")
         if not 0 < self.port < 2**16:
-            raise ValueError("the repository's port is no port")
+            raise ValueError("the repository's port must be between 1 and 65535")
         return self
 
-    def _of_repo(self, option: str) -> str:
+    def _repo_option(self, option: str) -> str:
+        """Return the value of the option `repo<N>-<option>`, or an empty string."""
         return str(self.options.get(f"repo{self.repo}-{option}", ""))
 
     @property
     def _address(self) -> tuple[str, str]:
         """The option that names the repository's host, and its value as a URL."""
-        key = next(filter(self._of_repo, ("host", "storage-host", "s3-endpoint", "azure-endpoint", "gcs-endpoint")), "")
-        given = self._of_repo(key)
-        return f"repo{self.repo}-{key}", given if "//" in given else f"//{given}"
+        key = next(
+            filter(self._repo_option, ("host", "storage-host", "s3-endpoint", "azure-endpoint", "gcs-endpoint")), ""
+        )
+        address = self._repo_option(key)
+        return f"repo{self.repo}-{key}", address if "//" in address else f"//{address}"
 
     @property
     def port(self) -> int:
-        if self._of_repo("host"):
-            return int(self._of_repo("host-port") or _HOST_PORT)
-        return int(self._of_repo("storage-port") or urlsplit(self._address[1]).port or _STORAGE_PORT)
+        """The TCP port of the repository host or object store."""
+        if self._repo_option("host"):
+            return int(self._repo_option("host-port") or _HOST_PORT)
+        return int(self._repo_option("storage-port") or urlsplit(self._address[1]).port or _STORAGE_PORT)
 
-    def service(self, home: str) -> tuple[str, str] | None:
-        """The name and namespace of the repository's Service, if it has one. `home` is the live namespace."""
-        found = re.fullmatch(r"([\w-]+)(?:\.([\w-]+)\.svc(?:\..*)?)?", urlsplit(self._address[1]).hostname or "")
-        return (found[1], found[2] or home) if found else None
+    def service(self, live_namespace: str) -> tuple[str, str] | None:
+        """Return the name and namespace of the repository's Service, or None if its host is not a Service."""
+        match = re.fullmatch(r"([\w-]+)(?:\.([\w-]+)\.svc(?:\..*)?)?", urlsplit(self._address[1]).hostname or "")
+        return (match[1], match[2] or live_namespace) if match else None
 
-    def options_from_outside(self, home: str) -> dict[str, str]:
-        """`options`, with a host name that also resolves in another namespace."""
+    def options_from_outside(self, live_namespace: str) -> dict[str, str]:
+        """Return pgBackRest's options, with a short Service name expanded so that it resolves from any namespace."""
         options = {key: str(value) for key, value in self.options.items()}
         key, url = self._address
-        if (host := urlsplit(url).hostname) and "." not in host and self.service(home):
-            options[key] = re.sub(rf"(?i)(^|//){re.escape(host)}(?=$|[:/])", rf"\g<0>.{home}.svc", options[key])
+        if (host := urlsplit(url).hostname) and "." not in host and self.service(live_namespace):
+            options[key] = re.sub(
+                rf"(?i)(^|//){re.escape(host)}(?=$|[:/])", rf"\g<0>.{live_namespace}.svc", options[key]
+            )
         return options
