@@ -1,4 +1,4 @@
-"""Debian's PostgreSQL as a primary with a synchronous replica, and a stand-in for Patroni's API beside each."""
+"""Runs Debian's PostgreSQL as a primary with a synchronous replica, each with a fake Patroni API."""
 
 from __future__ import annotations
 
@@ -52,19 +52,19 @@ _ACCOUNTS = (
 
 
 class Members:
-    """The servers, as their administrator has them."""
+    """Starts, stops and administers the local PostgreSQL servers, which are numbered from 0."""
 
     def __init__(self, folder: Path) -> None:
         self.folder, self.port, self.api = folder, free_port(), 0
 
-    def run(self, program: str, *words: str) -> None:
-        """One of PostgreSQL's programs."""
+    def run(self, program: str, *arguments: str) -> None:
+        """Run a PostgreSQL program, such as pg_ctl."""
         programs = sorted(Path("/usr/lib/postgresql").glob("*/bin"))
         assert programs, "PostgreSQL is missing: apt-get install postgresql-15"
-        subprocess.run([programs[-1] / program, *words], check=True, cwd=self.folder, user=USER)
+        subprocess.run([programs[-1] / program, *arguments], check=True, cwd=self.folder, user=USER)
 
     def start(self, member: int) -> None:
-        """With a socket of its own."""
+        """Start a server, with its own socket directory and loopback address."""
         sockets = self.folder / f"run-{member}"
         sockets.mkdir(exist_ok=True)
         if USER:
@@ -73,67 +73,69 @@ class Members:
         self.run("pg_ctl", "start", "-ws", "-D", str(member), "-l", f"{member}.log", "-o", options)
 
     def stop(self, member: int) -> None:
-        """At once."""
+        """Stop a server immediately, if it is running."""
         if (self.folder / str(member) / "postmaster.pid").exists():
             self.run("pg_ctl", "stop", "-ws", "-D", str(member), "-m", "immediate")
 
     def socket(self, database: str, member: int = 0) -> str:
-        """The connection string of the superuser."""
+        """Return the superuser's connection string for a server's Unix socket."""
         return f"host={self.folder}/run-{member} port={self.port} user=postgres dbname={database}"
 
     def do(self, *statements: str, database: str = "postgres", member: int = 0) -> Any:
-        """The first value of the last statement, if it has one."""
+        """Run statements as the superuser. Return the first value of the last result, or None."""
         with psycopg.connect(self.socket(database, member), autocommit=True, client_encoding="utf8") as connection:
-            cursor = [connection.execute(one.encode()) for one in statements][-1]
+            cursor = [connection.execute(statement.encode()) for statement in statements][-1]
             return (cursor.fetchone() or [None])[0] if cursor.description else None
 
     def configure(self, name: str, value: str, member: int = 0) -> None:
-        """A setting of one server, in force when this returns."""
+        """Change a server's setting, and wait until it has taken effect."""
         self.do(f"ALTER SYSTEM SET {name} = '{value}'", "SELECT pg_reload_conf()", member=member)
         until(lambda: self.do(f"SHOW {name}", member=member) == value, f"{name} is reloaded")
 
     def replayed(self) -> None:
-        """Waits until the replica shows all that the primary has."""
+        """Wait until the replica has replayed all of the primary's WAL."""
         position = self.do("SELECT pg_current_wal_flush_lsn()")
         until(lambda: self.do(f"SELECT pg_last_wal_replay_lsn() >= '{position}'", member=1), "the replica has replayed")
 
     def synchronous(self) -> None:
-        """Waits until commits wait for the replica."""
+        """Wait until the replica is synchronous."""
         until(lambda: self.do("SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'"), "the replica streams")
 
     def scenario(self, folder: Path, account: Any = (), **entry: Any) -> World:
-        """A scenario over them, with the account of the quickstart but for these keys."""
+        """Return a World in which Patroni manages these servers. `account` and `entry` override profile keys."""
         cluster = Namespace()
         cluster.run("db")
         records = {"": {"leader": "db-0"}, "-config": {"config": '{"synchronous_mode": true}'}}
-        for which, notes in (records | {"-sync": {"sync_standby": "db-1"}}).items():
-            behind = [{"addresses": [{"ip": ADDRESSES[0]}]}]
+        for suffix, record in (records | {"-sync": {"sync_standby": "db-1"}}).items():
+            subsets = [{"addresses": [{"ip": ADDRESSES[0]}]}]
             cluster.put(
-                "endpoints", {"metadata": {"name": f"db{which}", "annotations": notes}, "subsets": behind}, SPACE
+                "endpoints", {"metadata": {"name": f"db{suffix}", "annotations": record}, "subsets": subsets}, SPACE
             )
         self.replayed()
         return self.within(cluster, folder, account, **{"patroni": {"port": self.api}, **entry})
 
     def within(self, cluster: Namespace, folder: Path, account: Any = (), **entry: Any) -> World:
-        """The same in a namespace of the test's own, and without a manager."""
+        """Return a World with these servers in a fake namespace, by default without a failover manager."""
         for (kind, *_), body in cluster.objects.items():
-            for mount in body["spec"]["containers"][0]["volumeMounts"] if kind == "pods" else ():
-                mount["mountPath"] = str(self.folder) if mount["mountPath"] == "/data" else mount["mountPath"]
-        usual = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
-        whole = {"statefulset": "db", "replicas": 2, "port": self.port, "service": "db", **entry}
-        named = {"orders": whole | {"account": usual | dict(account)}}
-        profile = {"promises": ["postgres"], "cluster": {"namespace": SPACE}, "postgres": named}
+            if kind == "pods":
+                for mount in body["spec"]["containers"][0]["volumeMounts"]:
+                    if mount["mountPath"] == "/data":
+                        mount["mountPath"] = str(self.folder)
+        default_account = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
+        full_entry = {"statefulset": "db", "replicas": 2, "port": self.port, "service": "db", **entry}
+        databases = {"orders": full_entry | {"account": default_account | dict(account)}}
+        profile = {"promises": ["postgres"], "cluster": {"namespace": SPACE}, "postgres": databases}
         return over(cluster, NearObserver(cluster.services), written(folder, yaml.safe_dump(profile)))
 
     def copy(self, member: int) -> None:
-        """Starts one more replica."""
-        where = ("-d", f"host={ADDRESSES[0]} port={self.port} user=postgres", "-D", str(member))
-        self.run("pg_basebackup", *where, "-R", "--no-sync", "--checkpoint=fast")
+        """Clone the primary, and start the clone as a replica."""
+        source_and_target = ("-d", f"host={ADDRESSES[0]} port={self.port} user=postgres", "-D", str(member))
+        self.run("pg_basebackup", *source_and_target, "-R", "--no-sync", "--checkpoint=fast")
         self.start(member)
 
 
 def namespace(size: int = 2) -> Namespace:
-    """Members without role labels, and the Service `db` before the first."""
+    """Return a fake namespace with pods that have no role labels, and a Service `db` that routes to the first."""
     cluster = Namespace()
     cluster.run("db", [address(number) for number in range(size)], {})
     cluster.serve("db", "db-0")
@@ -142,30 +144,32 @@ def namespace(size: int = 2) -> Namespace:
 
 @contextmanager
 def running() -> Iterator[Members]:
-    """Both servers, with the roles `holdfast` and `app` and the database `app`; without fsync, to start sooner."""
+    """Run a primary and a replica, with the roles `holdfast` and `app` and the database `app`. fsync is off
+    for speed.
+    """
     with ExitStack() as stack:
-        made = Members(Path(stack.enter_context(tempfile.TemporaryDirectory())))
+        servers = Members(Path(stack.enter_context(tempfile.TemporaryDirectory())))
         if USER:
-            shutil.chown(made.folder, USER)
+            shutil.chown(servers.folder, USER)
         for member in range(3):
-            stack.callback(made.stop, member)
-        small = ("--no-sync", "--wal-segsize=1")
-        made.run("initdb", *small, "--locale=C", "-E", "SQL_ASCII", "-U", "postgres", "--auth=trust", "0")
-        (made.folder / "0/postgresql.conf").write_text(_SETTINGS)
-        (made.folder / "0/pg_hba.conf").write_text(_HBA)
-        (made.folder / "0/pg_ident.conf").write_text("lab lab certified\n")
-        made.start(0)
-        made.do(*_ACCOUNTS)
-        made.copy(1)
-        made.configure("synchronous_standby_names", '"db-1"')
-        made.synchronous()
-        made.api = stack.enter_context(patroni())
-        yield made
+            stack.callback(servers.stop, member)
+        fast_options = ("--no-sync", "--wal-segsize=1")
+        servers.run("initdb", *fast_options, "--locale=C", "-E", "SQL_ASCII", "-U", "postgres", "--auth=trust", "0")
+        (servers.folder / "0/postgresql.conf").write_text(_SETTINGS)
+        (servers.folder / "0/pg_hba.conf").write_text(_HBA)
+        (servers.folder / "0/pg_ident.conf").write_text("lab lab certified\n")
+        servers.start(0)
+        servers.do(*_ACCOUNTS)
+        servers.copy(1)
+        servers.configure("synchronous_standby_names", '"db-1"')
+        servers.synchronous()
+        servers.api = stack.enter_context(patroni())
+        yield servers
 
 
 @contextmanager
 def writing(database: Any) -> Iterator[Any]:
-    """Its writer, whose table is removed afterwards."""
+    """Start the database's writers and yield their traffic. Drop the test table afterwards."""
     traffic = database.write()
     try:
         yield traffic
@@ -182,7 +186,10 @@ def patroni(
     synchronous: str = "",
     errors: list[str] | None = None,
 ) -> Iterator[int]:
-    """The port of an API at which each member names one of these leaders. `errors` gets failed handshakes."""
+    """Run a fake Patroni API on each address, and yield the port.
+
+    Each member reports the corresponding entry of `leaders` as the primary. `errors` collects failed TLS handshakes.
+    """
 
     class Api(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -190,8 +197,8 @@ def patroni(
             self.send_response(status)
             roles = {leader: "leader", synchronous: "sync_standby"}
             members = [{"name": name, "role": role} for name, role in roles.items() if name]
-            told = {"/cluster": {"members": members}, "/config": {"synchronous_mode": bool(synchronous)}}
-            body = json.dumps(told.get(self.path, {}) if status == 200 else {}).encode()
+            responses = {"/cluster": {"members": members}, "/config": {"synchronous_mode": bool(synchronous)}}
+            body = json.dumps(responses.get(self.path, {}) if status == 200 else {}).encode()
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)
@@ -203,7 +210,8 @@ def patroni(
             try:
                 return super().get_request()
             except ssl.SSLError as error:
-                ([] if errors is None else errors).append(str(error))
+                if errors is not None:
+                    errors.append(str(error))
                 raise
 
     port = free_port(at[0])

@@ -1,4 +1,4 @@
-"""The copy that is drafted from a Cluster of CloudNativePG: what it takes over and reaches, and what is refused."""
+"""The restored CloudNativePG Cluster: which fields it copies, what it may connect to, and when it is rejected."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ class Platform:
         return self.way(**section).copy(Pin(""), NAME)
 
     def drafted(self, kind: str = "Cluster", **section: Any) -> Json:
-        (found,) = (one for one in self.plan(**section).objects if one["kind"] == kind)
+        (found,) = (body for body in self.plan(**section).objects if body["kind"] == kind)
         return dict(found.get("spec") or found)
 
 
@@ -84,7 +84,7 @@ def test_the_copy_reads_the_live_folder_with_its_own_account(live: Platform) -> 
     assert (spec["instances"], spec["imageName"], live.api.mutating) == (1, "pg:17", [])
 
 
-def test_nothing_that_reaches_out_is_taken_over(live: Platform) -> None:
+def test_fields_that_affect_live_systems_are_not_copied(live: Platform) -> None:
     live.spec |= {
         "inheritedMetadata": {"labels": {"app": "LIVE"}},
         "replica": {"source": "LIVE"},
@@ -121,7 +121,7 @@ def test_the_plugin_gets_an_object_store_that_deletes_nothing(live: Platform) ->
     assert authority["stringData"] == {"ca.crt": "public"}
 
 
-def test_its_fence_opens_to_the_archive_and_the_api_server_only(live: Platform) -> None:
+def test_egress_is_allowed_only_to_the_archive_and_the_api_server(live: Platform) -> None:
     plan = live.plan()
     archive, api_server = plan.egress
     assert (archive["to"][0]["podSelector"], archive["ports"][0]["port"]) == ({"matchLabels": {"app": "s3"}}, 8333)
@@ -129,7 +129,7 @@ def test_its_fence_opens_to_the_archive_and_the_api_server_only(live: Platform) 
     assert [port["port"] for rule in plan.ingress for port in rule["ports"]] == [8000]
 
 
-def test_a_class_that_retains_is_refused_until_another_is_named(live: Platform) -> None:
+def test_a_storage_class_that_retains_volumes_is_rejected(live: Platform) -> None:
     live.spec["walStorage"] = {"size": "1Gi", "storageClass": "kept"}
     live.api.served |= {"networkpolicies"}
     live.api.put("storageclasses", "kept", reclaimPolicy="Retain")
@@ -144,19 +144,19 @@ def test_a_class_that_retains_is_refused_until_another_is_named(live: Platform) 
 
 
 @pytest.mark.parametrize("url", ["", "https://s3.example.com", "https://example.com", "http://s3:9000"])
-def test_an_archive_that_is_no_service_needs_its_networks(live: Platform, url: str) -> None:
+def test_an_archive_without_a_service_needs_its_networks(live: Platform, url: str) -> None:
     live.store["endpointURL"] = url
     with pytest.raises(Refusal, match=r"restore\.cnpg\.archive"):
         live.plan()
     assert live.plan(archive=[{"cidr": "192.0.2.0/24"}]).egress[0]["to"] == [{"ipBlock": {"cidr": "192.0.2.0/24"}}]
 
 
-def test_a_name_is_no_network() -> None:
+def test_a_host_name_is_rejected_as_a_cidr() -> None:
     with pytest.raises(ValidationError, match="IPv4 or IPv6 network"):
         RecoverySection.model_validate({"archive": [{"cidr": "s3.example.com"}]})
 
 
-def test_hidden_addresses_of_the_api_server_are_asked_for(live: Platform) -> None:
+def test_unreadable_api_server_addresses_must_be_configured(live: Platform) -> None:
     live.api.failing["endpointslices"] = error_for(403, "Forbidden", "no")
     with pytest.raises(Refusal, match=r"restore\.cnpg\.api_server"):
         live.plan()
@@ -200,25 +200,25 @@ def test_only_an_account_that_would_be_shut_out_gets_a_new_password(live: Platfo
 def test_a_cluster_without_an_object_store_has_no_backup(live: Platform, plugins: list[Json]) -> None:
     live.spec |= {"backup": {}, "plugins": plugins}
     live.api.put(OBJECT_STORES, "a", HOME, spec={"configuration": live.store})
-    assert [one.rule for one in live.way().pin().missing] == [rules.NOT_ARCHIVED]
+    assert [finding.rule for finding in live.way().pin().missing] == [rules.NOT_ARCHIVED]
 
 
-def test_another_archiver_is_refused_and_not_judged(live: Platform) -> None:
+def test_an_unsupported_archiver_is_rejected(live: Platform) -> None:
     live.spec |= {"backup": {}, "plugins": [{"name": "other.example.com", "isWALArchiver": True}]}
-    with pytest.raises(Refusal, match="way `manifest`"):
+    with pytest.raises(Refusal, match="`restore.manifest`"):
         live.way().pin()
 
 
-def test_what_is_archived_after_the_moment_does_not_count(live: Platform) -> None:
+def test_wal_archived_after_the_cut_off_does_not_count(live: Platform) -> None:
     live.database.own_sql.ask.return_value = [{"wal": "0" * 23 + "7", "mode": "on", "failing": None}]
     pin = live.way().pin()
     assert (pin.wal[-1], pin.exact) == ("7", False)
 
 
-def test_a_failure_of_the_archive_is_told_from_one_of_the_drill(live: Platform) -> None:
+def test_archive_failures_are_distinguished_from_setup_errors(live: Platform) -> None:
     way, first = live.way(), "error while checking the presence of first needed WAL in the archive"
-    assert [one.rule for one in way.why("while restoring cluster: no target backup found")] == [rules.NO_BACKUP]
-    assert [one.rule for one in way.why(first)] == [rules.WAL_GAP]
+    assert [finding.rule for finding in way.why("while restoring cluster: no target backup found")] == [rules.NO_BACKUP]
+    assert [finding.rule for finding in way.why(first)] == [rules.WAL_GAP]
     with raises_explained(Unknown, headline="refuses the copy's account"):
         way.why(f"An error occurred (AccessDenied)\n{first}")
     with raises_explained(Unknown, headline="not reach.*archive"):

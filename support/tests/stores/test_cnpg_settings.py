@@ -25,5 +25,5 @@ def test_a_takeover_waits_for_a_lease_only_where_there_is_one(version: str, wait
     ("spec", "synchronous"),
     [({}, False), ({"maxSyncReplicas": 1}, True), ({"postgresql": {"synchronous": {"number": 1}}}, True)],
 )
-def test_the_older_key_for_synchronous_replicas_counts(spec: dict[str, Any], synchronous: bool) -> None:
+def test_the_older_key_for_synchronous_replicas_is_recognised(spec: dict[str, Any], synchronous: bool) -> None:
     assert settings(spec)[MODE] is synchronous

@@ -1,4 +1,4 @@
-"""Planned handover, lost follower, divergence, second failure, database away: what is promised, refused and unknown."""
+"""The verdicts on switchovers, lost replicas, diverged timelines, second failures and database outages."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from support.tests.checks.test_views import DATABASE, with_member
 
 ENTRY = leadership.HistoryEntry(True, "no recovery target", "2026-01-01", "db-1")
 CHANGE = leadership.Change("db-0", ["db-1"], ENTRY)
-PLANNED = replace(CHANGE, leads="db-1", proof="the supervisor of db-0 was asked: accepted")
+PLANNED = replace(CHANGE, leads="db-1", proof="Patroni on db-0 responded to the switchover request: accepted")
 SYNCHRONY = rejoin.Synchrony("db-2", "db-2", "db-2", frozen=True)
 RETURN = rejoin.RejoinState(DATABASE, "db-1", "replica", {"db-0": 0, "db-1": 0, "db-2": 0})
 REFUSED = Attempt("sales", 1, 0.0, 0.0, 10.0, "fail", '{"error": "busy", "reason": "last answer 6 s ago"}', 503)
@@ -54,45 +54,48 @@ CASES: dict[str, Callable[[], Case]] = {
         CHANGE,
         (replace(CHANGE, others=[], causes=["lease of 80 s"]), "lease of 80 s; no other member took over from db-0"),
         (replace(CHANGE, history=leadership.HistoryEntry(False)), "no entry for the change"),
-        (replace(CHANGE, history=replace(ENTRY, reason="")), "lacks its reason"),
+        (replace(CHANGE, history=replace(ENTRY, reason="")), "has no reason"),
     ),
     "planned change": lambda: Case(
         leadership.is_led_by_another(),
         PLANNED,
-        (replace(PLANNED, leads="db-0"), "db-0 still leads; the supervisor of db-0 was asked"),
+        (replace(PLANNED, leads="db-0"), "db-0 is still the primary; Patroni on db-0 responded"),
         (replace(PLANNED, leads="nobody"), "no primary"),
         (replace(PLANNED, steps=2), "changed 2 times instead of once"),
     ),
     "synchrony": lambda: Case(
         rejoin.is_taken_over(),
         SYNCHRONY,
-        (replace(SYNCHRONY, record="db-1"), "db-2 is not the synchronous replica: synchronous by record db-1"),
-        (replace(SYNCHRONY, leader_says=""), "by the leader nobody"),
+        (
+            replace(SYNCHRONY, record="db-1"),
+            "db-2 is not the synchronous replica: the synchronous replica is db-1 according to the failover",
+        ),
+        (replace(SYNCHRONY, leader_says=""), "none according to the primary"),
     ),
     "return": lambda: Case(
         rejoin.follows_again(2),
         RETURN,
-        (replace(RETURN, former="db-9"), "db-9 is not there"),
+        (replace(RETURN, former="db-9"), "db-9 is missing"),
         (replace(RETURN, view=with_member(1, label="")), "db-1 has the role (none) instead of replica"),
-        (replace(RETURN, rows={"db-0": 0, "db-1": 10}), "rows of its own are still on db-1: 10"),
-        (replace(RETURN, rows={"db-0": None}), "it is unknown what db-0 has stored"),
+        (replace(RETURN, rows={"db-0": 0, "db-1": 10}), "db-1 still has 10 diverged rows"),
+        (replace(RETURN, rows={"db-0": None}), "the rows on db-0 could not be read"),
         (
             replace(RETURN, view=with_member(1, receiver=""), rows={"db-1": 10}),
-            "former leader cannot rejoin: timelines diverged (db-1 on 4, the leader on 4)",
+            "former leader cannot rejoin: timelines diverged (db-1 on 4, the primary on 4)",
         ),
     ),
     "one leader": lambda: Case(
         rejoin.has_one_leader("db-0"),
         DATABASE,
         (with_member(2, follows=False), "db-2 accepts writes, too"),
-        (with_member(2, label="master"), "db-2 is labelled as leader, too"),
+        (with_member(2, label="master"), "db-2 has the primary's label, too"),
         (with_member(0, follows=True), "db-0 no longer accepts writes"),
         (replace(DATABASE, record_leader="db-1"), "the leader record names db-1 instead of db-0"),
     ),
     "refusals": lambda: Case(
         served.are_clear(12),
         served.Refusals([REFUSED]),
-        (served.Refusals([replace(REFUSED, status=0, error="timed out")]), "1 customers got no answer: timed out"),
+        (served.Refusals([replace(REFUSED, status=0, error="timed out")]), "1 customers got no response: timed out"),
         (served.Refusals([replace(REFUSED, end=13.0)]), "1 customers waited for up to 13.0 s"),
         (served.Refusals([replace(REFUSED, status=500)]), "refused without a reason: 500"),
         (served.Refusals([replace(REFUSED, error="upstream connect error")]), "503 upstream connect error"),
@@ -123,7 +126,7 @@ CASES: dict[str, Callable[[], Case]] = {
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_what_is_promised_is_accepted(name: str) -> None:
+def test_matchers_accept_a_kept_promise(name: str) -> None:
     case = CASES[name]()
     assert case.matcher.matches(case.good), mismatch(case.matcher, case.good)
 
@@ -131,7 +134,7 @@ def test_what_is_promised_is_accepted(name: str) -> None:
 @pytest.mark.parametrize(
     ("name", "index"), [(name, index) for name in CASES for index in range(len(CASES[name]().bad))]
 )
-def test_what_is_broken_is_refused_with_its_cause(name: str, index: int) -> None:
+def test_matchers_reject_a_broken_promise_with_its_cause(name: str, index: int) -> None:
     case = CASES[name]()
     value, words = case.bad[index]
     assert not case.matcher.matches(value)
@@ -148,7 +151,7 @@ def test_what_is_broken_is_refused_with_its_cause(name: str, index: int) -> None
         (rejoin.has_one_leader("db-0"), with_member(2, follows=None)),
     ],
 )
-def test_what_nobody_could_see_is_no_verdict(matcher: ComplaintMatcher[Any], seen: Any) -> None:
+def test_missing_evidence_is_inconclusive(matcher: ComplaintMatcher[Any], seen: Any) -> None:
     with pytest.raises(Unknown):
         matcher.matches(seen)
 
@@ -167,7 +170,7 @@ def sales(*outcomes: str, gap: float = 0.1) -> list[Attempt]:
     return [Attempt("sales", i, at, at, at + 0.05, cast(Any, word)) for i, (at, word) in enumerate(pairs)]
 
 
-def test_the_way_back_is_counted_from_the_second_failure() -> None:
+def test_recovery_time_is_measured_from_the_second_failure() -> None:
     # Away from 1 s on, a second failure at 3 s, back at 5 s.
     attempts = sales(*["ok"] * 10, *["fail"] * 40, *["ok"] * 100)
     bounds = back_since(attempts, Moment(3.0, 3.1), fault=0.95)
@@ -177,15 +180,15 @@ def test_the_way_back_is_counted_from_the_second_failure() -> None:
     assert bounds.failed_before == 0
 
 
-def test_what_does_not_hold_is_not_back() -> None:
+def test_an_unstable_recovery_does_not_count() -> None:
     assert not back_since(sales(*["ok"] * 10, *["fail"] * 40, "ok"), Moment(3.0, 3.1), fault=0.95).recovered
 
 
-def test_failures_before_the_fault_are_told() -> None:
+def test_failures_before_the_fault_are_reported() -> None:
     assert back_since(sales("fail", *["ok"] * 100), Moment(3.0, 3.1), fault=0.95).failed_before == 1
 
 
-def test_the_lease_is_not_blamed_for_what_does_not_wait_for_it() -> None:
+def test_the_lease_is_blamed_only_if_recovery_depends_on_it() -> None:
     settings = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
     world = SimpleNamespace(blamed_findings=[], installation=SimpleNamespace(database=SimpleNamespace(name="orders")))
     story = PostgresFailover(*cast("tuple[Any, Any, Any, Any]", (world, None, None, None)), settings)
@@ -198,7 +201,7 @@ def test_the_lease_is_not_blamed_for_what_does_not_wait_for_it() -> None:
     story.causes = ["a silent replica is never dropped"]
     story.bar = settings.takeover()
     assert "lease of 20 s" in story.blame(5)[1]
-    assert [(one.rule.code, one.about) for one in world.blamed_findings] == [("slow-failover", "orders")]
+    assert [(finding.rule.code, finding.about) for finding in world.blamed_findings] == [("slow-failover", "orders")]
 
 
 @pytest.mark.parametrize(
@@ -212,7 +215,7 @@ def test_the_nearest_mount_decides_where_data_lies(volume: dict[str, Any], kept:
     assert not is_on_claim(pod, "postgres", "/elsewhere")
 
 
-def test_writes_after_the_observer_was_lost_are_neither_known_nor_unasked_for() -> None:
+def test_writes_after_the_observer_was_lost_are_neither_confirmed_nor_phantoms() -> None:
     class Run:
         class journal:  # noqa: N801 (a stand-in for an attribute)
             @staticmethod
@@ -243,7 +246,7 @@ def away_for(lower: float, upper: float) -> Downtime:
         (away_for(50, float("inf")), away_for(50, float("inf")), False),
     ],
 )
-def test_an_application_that_comes_back_late_is_told_from_a_late_database(
+def test_a_late_application_is_distinguished_from_a_late_database(
     sales: Downtime, direct: Downtime, late: bool
 ) -> None:
     assert late_although_writable(sales, direct, 30) is late
@@ -256,18 +259,21 @@ def sale(instance: str, outcome: Outcome) -> Attempt:
 @pytest.mark.parametrize(
     ("seen", "cause"),
     [
-        ([("a", "ok"), ("b", "ok"), ("a", "fail"), ("b", "info")], "pods confirm writes again, but 2 of 4 failed"),
-        ([("a", "ok"), ("a", "fail"), ("", "info")], "pods confirm writes again, but 2 of 3 failed"),
-        ([("a", "ok"), ("b", "fail")], "pods confirm no write although the leader does: b"),
-        ([("", "info")], "pods confirm no write although the leader does"),
+        (
+            [("a", "ok"), ("b", "ok"), ("a", "fail"), ("b", "info")],
+            "the application writes again, but 2 of 4 requests failed",
+        ),
+        ([("a", "ok"), ("a", "fail"), ("", "info")], "the application writes again, but 2 of 3 requests failed"),
+        ([("a", "ok"), ("b", "fail")], "some application pods confirm no write although the leader does: b"),
+        ([("", "info")], "the application's pods confirm no write although the leader does"),
     ],
 )
-def test_a_late_application_is_told_by_what_its_pods_did(seen: list[tuple[str, Outcome]], cause: str) -> None:
-    assert why_late([sale(*one) for one in seen]).startswith(cause)
+def test_a_late_application_is_explained_by_its_pods_requests(seen: list[tuple[str, Outcome]], cause: str) -> None:
+    assert why_late([sale(*arguments) for arguments in seen]).startswith(cause)
 
 
-def test_a_synchronous_copy_on_the_machine_of_the_leader_is_lost_with_it() -> None:
+def test_a_synchronous_replica_on_the_primary_s_node_is_lost_with_it() -> None:
     copy = DATABASE.members[1].pod
-    assert DATABASE.lost_with(copy.node) == ["every replica that may take over was on the leader's node: db-1"]
+    assert DATABASE.lost_with(copy.node) == ["every replica that may take over was on the primary's node: db-1"]
     assert with_member(1, pod=replace(copy, node="another")).lost_with(copy.node) == []
     assert replace(DATABASE, replication=[]).lost_with(copy.node) == []  # without such copies each one may

@@ -132,7 +132,7 @@ def carried(folder: Path, work: Path) -> Path:
 
 
 @pytest.mark.parametrize(("form", "packed"), [("plain", True), ("custom", False), ("all", False)])
-def test_a_whole_dump_comes_back(dumps: dict[str, bytes], tmp_path: Path, form: str, packed: bool) -> None:
+def test_a_complete_dump_is_restored(dumps: dict[str, bytes], tmp_path: Path, form: str, packed: bool) -> None:
     put(tmp_path, "nightly.pgdump", gzip.compress(dumps[form]) if packed else dumps[form])
     with new_server() as copy:
         carried(tmp_path, copy.work)
@@ -148,23 +148,25 @@ def test_a_whole_dump_comes_back(dumps: dict[str, bytes], tmp_path: Path, form: 
     [
         pytest.param(lambda _: gzip.compress(b""), r"empty: the dump a.sql.gz \(20 bytes\) is empty", id="20 bytes"),
         pytest.param(lambda _: b"", "empty: .* is empty", id="no byte"),
-        pytest.param(lambda _: b"pg_dump: error: version mismatch", "empty: .* is no dump", id="an error"),
+        pytest.param(
+            lambda _: b"pg_dump: error: version mismatch", "empty: .* is not a PostgreSQL dump", id="an error"
+        ),
         pytest.param(lambda of: of["plain"][:9000], "cut: .* lacks its closing line", id="cut"),
         pytest.param(lambda of: gzip.compress(of["plain"][:9000]), "cut: .* lacks its closing", id="cut, then packed"),
         pytest.param(lambda of: gzip.compress(of["plain"])[:-4], "cut: .* cannot be unpacked", id="packed, then cut"),
         pytest.param(
             lambda of: b"".join(of["all"].partition(b"dump complete\n--\n")[:2]), "cut: ", id="cut between databases"
         ),
-        pytest.param(lambda _: b"age-encryption.org/v1" * 200, "unknown: .* `manifest`", id="encrypted"),
+        pytest.param(lambda _: b"age-encryption.org/v1" * 200, "unknown: .* `restore.manifest`", id="encrypted"),
     ],
 )
-def test_what_is_not_whole_is_told(dumps: dict[str, bytes], tmp_path: Path, spoil: Any, told: str) -> None:
+def test_an_incomplete_dump_is_reported(dumps: dict[str, bytes], tmp_path: Path, spoil: Any, told: str) -> None:
     put(tmp_path / "dumps", "a.sql.gz", spoil(dumps))
     with pytest.raises(Trouble, match=told):
         carried(tmp_path / "dumps", tmp_path)
 
 
-def test_a_cut_archive_is_told(dumps: dict[str, bytes], tmp_path: Path) -> None:
+def test_a_truncated_archive_is_reported(dumps: dict[str, bytes], tmp_path: Path) -> None:
     assert courier.format_of(dumps["tar"]) == "archive"
     put(tmp_path, "a.dump", dumps["custom"][:-200])
     with new_server() as copy:
@@ -186,7 +188,7 @@ def test_a_row_that_does_not_load_is_counted_and_never_quoted(dumps: dict[str, b
     ["CREATE EXTENSION IF NOT EXISTS aws_commons;", "CREATE DATABASE other LOCALE = 'xx_XX';\n\\connect other\n"],
     ids=["extension", "locale"],
 )
-def test_what_the_copy_s_image_lacks_says_nothing_of_the_dump(script: str) -> None:
+def test_a_feature_missing_from_the_image_is_not_blamed_on_the_dump(script: str) -> None:
     with new_server() as copy:
         (copy.work / "dump.sql").write_text(script)
         assert copy.load().startswith("holdfast-dump unknown: the copy lacks ")
@@ -211,12 +213,12 @@ def test_the_dump_of_the_pinned_job_is_chosen(tmp_path: Path, files: dict[str, i
     ("files", "told"),
     [
         ({}, "missing: .*there is no file"),
-        ({"a.sql": BEGAN - 9000}, "missing: .*the newest file is of 1970-01-12 11:16 UTC"),
+        ({"a.sql": BEGAN - 9000}, "missing: .*the newest file is from 1970-01-12 11:16 UTC"),
         ({"latest.sql": NOW + 60}, "unknown: a later backup has replaced"),
         ({"a.sql": ENDED, "b.sql": ENDED}, r"unknown: .*several dumps \(a.sql, b.sql\)"),
     ],
 )
-def test_no_other_file_is_taken_for_it(tmp_path: Path, files: dict[str, int], told: str) -> None:
+def test_no_other_file_is_mistaken_for_the_dump(tmp_path: Path, files: dict[str, int], told: str) -> None:
     for name, at in files.items():
         put(tmp_path, name, at=at)
     with pytest.raises(Trouble, match=told):
@@ -225,9 +227,9 @@ def test_no_other_file_is_taken_for_it(tmp_path: Path, files: dict[str, int], to
 
 def way_over(api: Api, *claims: str) -> Dump:
     """A CronJob like Bitnami's, beside a database without pods."""
-    mounts = [{"name": one, "mountPath": f"/{one}", "subPath": "pg"} for one in claims]
+    mounts = [{"name": claim, "mountPath": f"/{claim}", "subPath": "pg"} for claim in claims]
     container = {"name": "dump", "image": "postgres:15", "volumeMounts": mounts, "securityContext": {"runAsUser": 1001}}
-    volumes = [{"name": one, "persistentVolumeClaim": {"claimName": one}} for one in claims]
+    volumes = [{"name": claim, "persistentVolumeClaim": {"claimName": claim}} for claim in claims]
     pod = {"containers": [container], "volumes": volumes, "securityContext": {"fsGroup": 1001}}
     api.put("cronjobs", "dump", HOME, spec={"jobTemplate": {"spec": {"template": {"spec": pod}}}})
     api.put("persistentvolumeclaims", "dumps", HOME)
@@ -242,21 +244,25 @@ def test_only_the_reader_mounts_the_claim_and_cannot_change_it() -> None:
     api = Api()
     plan = way_over(api, "dumps").copy(Pin("a dump"), "copy")
     assert copy_of(*plan.objects, lent=plan.lent).precheck(api.cluster())
-    reader, server = (next(one["spec"] for one in some if one["kind"] == "Pod") for some in (plan.lent, plan.objects))
+    reader, server = (
+        next(body["spec"] for body in objects if body["kind"] == "Pod") for objects in (plan.lent, plan.objects)
+    )
     assert list(claims_of({"spec": server}).values()) == ["copy"]
     assert reader["volumes"][-1]["persistentVolumeClaim"] == {"claimName": "dumps", "readOnly": True}
     assert reader["containers"][0]["volumeMounts"][-1]["subPath"] == "pg"
     assert (reader["securityContext"]["runAsUser"], reader["securityContext"].get("fsGroup")) == (1001, None)
 
 
-@pytest.mark.parametrize(("claims", "told"), [((), "mounts no claim"), (("a", "b"), "mounts a and b.*pg_dump.claim")])
+@pytest.mark.parametrize(
+    ("claims", "told"), [((), "mounts no PersistentVolumeClaim"), (("a", "b"), "mounts a and b.*pg_dump.claim")]
+)
 def test_the_claim_must_be_known(claims: tuple[str, ...], told: str) -> None:
     with pytest.raises(Refusal, match=told):
         way_over(Api(), *claims).copy(Pin("a dump"), "copy")
 
 
-def test_trouble_of_the_drill_is_no_cause() -> None:
+def test_a_setup_error_is_not_blamed_on_the_backup() -> None:
     way = way_over(Api(), "dumps")
-    assert [one.rule for one in way.why(f"{Trouble(courier.EMPTY, 'it is empty')}\n" * 2)] == [rules.EMPTY]
+    assert [finding.rule for finding in way.why(f"{Trouble(courier.EMPTY, 'it is empty')}\n" * 2)] == [rules.EMPTY]
     with raises_explained(Unknown, headline="no room"):
         way.why(str(Trouble(courier.UNKNOWN, "no room")))

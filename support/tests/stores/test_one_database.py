@@ -1,4 +1,4 @@
-"""A profile that names nothing but a PostgreSQL goes through: its component, its problems, a fault, its recovery."""
+"""A profile with only a PostgreSQL works end to end: health checks, a fault and the recovery."""
 
 from __future__ import annotations
 
@@ -30,7 +30,9 @@ SPACE, NAMES = "databases", [f"orders-db-{number}" for number in range(3)]
 
 
 class Orders(FakeCluster):
-    """Three members, the first of which leads; one that is deleted is replaced at once."""
+    """A fake cluster with three database pods, of which the first is the primary. A deleted pod is replaced
+    at once.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -52,9 +54,9 @@ class Orders(FakeCluster):
         self.records("-config", {"config": json.dumps({"ttl": 30, "synchronous_mode": True})})
         self.records("-sync", {"sync_standby": NAMES[1]})
 
-    def records(self, which: str, annotations: dict[str, str], subsets: Any = ()) -> None:
-        """What Patroni keeps in the cluster."""
-        body = {"metadata": {"name": f"orders-db{which}", "annotations": annotations}, "subsets": list(subsets)}
+    def records(self, suffix: str, annotations: dict[str, str], subsets: Any = ()) -> None:
+        """Store Patroni's Endpoints object `orders-db<suffix>`."""
+        body = {"metadata": {"name": f"orders-db{suffix}", "annotations": annotations}, "subsets": list(subsets)}
         self.put("endpoints", body, SPACE)
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
@@ -66,21 +68,21 @@ class Orders(FakeCluster):
 
 
 class Members:
-    """Answers as Patroni and PostgreSQL do; who is `apart` does not stream."""
+    """A fake observer that responds like Patroni and PostgreSQL. The replica named by `apart` does not stream."""
 
     apart = ""
 
     def ask_http(self, url: str, **_: Any) -> Any:
-        """Every member's view of the others."""
-        members = [{"name": name, "role": "replica" if at else "leader"} for at, name in enumerate(NAMES)]
+        """Return Patroni's list of members."""
+        members = [{"name": name, "role": "replica" if index else "leader"} for index, name in enumerate(NAMES)]
         return fake(status=200, text=json.dumps({"members": members}), headers={}, duration=0.0, error="")
 
-    def ask_sql(self, host: str, *question: Any, **_: Any) -> Any:
-        """One member's view of itself, or the leader's of its followers."""
+    def ask_sql(self, host: str, *arguments: Any, **_: Any) -> Any:
+        """Return a member's own state, or the primary's pg_stat_replication."""
         rows: list[Row] = []
-        if "AS follows" in question[4]:
+        if "AS follows" in arguments[4]:
             rows = [{"follows": host != "10.0.0.0", "receiver": "streaming", "timeline": 1}]
-        elif "pg_stat_replication" in question[4]:
+        elif "pg_stat_replication" in arguments[4]:
             states = {NAMES[1]: "sync", NAMES[2]: "async"}
             rows = [
                 {"name": name, "state": "streaming", "sync_state": state, "lag": 0}
@@ -93,12 +95,12 @@ class Members:
 
 @pytest.fixture
 def world(tmp_path: Path) -> World:
-    """A scenario over that database."""
+    """A World with the fake `orders` database."""
     return over(Orders(), Members(), written(tmp_path, ORDERS))
 
 
 def over(cluster: FakeCluster, members: Any, profile: str) -> World:
-    """A scenario over a database."""
+    """Return a World for a profile file on a fake cluster, with `members` as its observer."""
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
     suite: Any = fake(
         profile=completed(load_profile(profile), cluster.as_cluster()),
@@ -109,12 +111,12 @@ def over(cluster: FakeCluster, members: Any, profile: str) -> World:
         faults=lambda: fake(runner=runner),
         check_lease=lambda: None,
     )
-    made = World(suite, "orders")
-    made.installation = Installation(made)
-    return made
+    new_world = World(suite, "orders")
+    new_world.installation = Installation(new_world)
+    return new_world
 
 
-def test_its_leader_is_lost_and_everything_must_be_whole_again(world: World) -> None:
+def test_the_database_must_be_healthy_again_after_losing_its_primary(world: World) -> None:
     database, ready = world.the(PostgresStore, "orders"), injector(world)
     before = database.leading_pod()
     ready.once(database.lost(before), [before])
@@ -124,15 +126,15 @@ def test_its_leader_is_lost_and_everything_must_be_whole_again(world: World) -> 
     assert world.invariants == {}, "the promise of a shop"
 
 
-def test_a_follower_that_does_not_stream_forbids_a_fault_and_is_named(world: World) -> None:
+def test_a_replica_that_does_not_stream_is_reported_and_prevents_a_fault(world: World) -> None:
     world.installation.observer.apart = NAMES[2]  # type: ignore[attr-defined]
     wrong = "orders-db-2 does not stream from orders-db-0"
-    assert [text for one in world.components for text in one.problems(Deadline(1))] == [wrong]
-    with pytest.raises(Refusal, match=f'"orders" is not at rest.*{wrong}'):
+    assert [text for component in world.components for text in component.problems(Deadline(1))] == [wrong]
+    with pytest.raises(Refusal, match=f'"orders" is not stable.*{wrong}'):
         injector(world)
 
 
-def test_a_primary_that_misses_one_question_is_not_taken_for_safe(world: World) -> None:
+def test_a_primary_that_misses_one_query_is_not_assumed_safe(world: World) -> None:
     database, members = world.the(PostgresStore), world.installation.observer
     assert database.unsettled(Deadline(1)) == []
     answer = members.ask_sql
@@ -142,11 +144,11 @@ def test_a_primary_that_misses_one_question_is_not_taken_for_safe(world: World) 
         return fake(error="time is over", sqlstate="") if missed else answer(host, *question, **more)
 
     members.ask_sql = forgetful  # type: ignore[method-assign,assignment]
-    with raises_explained(Unknown, headline="no primary of orders"):
+    with raises_explained(Unknown, headline="orders cannot be read from a primary"):
         database.risks(Deadline(1))
 
 
-def test_a_component_that_is_not_there_is_told_with_those_that_are(world: World) -> None:
+def test_the_error_for_an_unknown_component_lists_the_existing_ones(world: World) -> None:
     assert world.the(PostgresStore) is world.installation.database
     with raises_explained(Unknown, headline='no PostgresStore "oven".*orders'):
         world.the(PostgresStore, "oven")
@@ -154,11 +156,11 @@ def test_a_component_that_is_not_there_is_told_with_those_that_are(world: World)
         world.the(RedisStore)
 
 
-def test_of_several_one_must_be_named(world: World) -> None:
+def test_the_database_must_be_named_if_there_are_several(world: World) -> None:
     database = world.the(PostgresStore)
     bills = PostgresStore(world.installation, "orders")
     bills.name = "bills"
     world.installation.components = [database, bills]
-    with raises_explained(Unknown, headline="several PostgresStore.*orders, bills"):
+    with raises_explained(Unknown, headline="more than one PostgresStore.*orders, bills"):
         world.the(PostgresStore)
     assert world.the(PostgresStore, "bills") is bills

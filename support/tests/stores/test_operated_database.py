@@ -1,4 +1,4 @@
-"""A PostgreSQL under an operator: who leads, who copies, what its settings allow, and how it is asked for a change."""
+"""A PostgreSQL under CloudNativePG: its primary and replicas, its failover times, and switchovers."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ def world(tmp_path: Path) -> World:
     return over(cluster, cluster, written(tmp_path, PROFILE))
 
 
-def test_the_operator_s_record_labels_and_members_name_one_leader(world: World) -> None:
+def test_status_labels_and_members_agree_on_the_primary(world: World) -> None:
     database = world.the(PostgresStore)
     seen = database.leadership(Deadline(1))
     assert (seen.disputes, seen.copies, seen.gaps) == ([], 2, [])
@@ -108,14 +108,14 @@ def test_asynchronous_replicas_are_blamed_on_the_operator_s_own_setting(world: W
     assert told.endswith("no synchronous replica (spec.postgresql.synchronous is false)")
 
 
-def test_a_change_that_is_not_finished_is_a_dispute(world: World) -> None:
+def test_an_unfinished_switchover_is_reported_as_a_disagreement(world: World) -> None:
     cluster: Any = world.installation.cluster
     cluster.objects["clusters", SPACE, "orders"]["status"]["targetPrimary"] = "orders-2"
     (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
-    assert told == "the leader record names orders-1, then orders-2, its address belongs to orders-1"
+    assert told == "the leader record names orders-1, then orders-2, but writes go to orders-1"
 
 
-def test_it_is_asked_for_another_leader_as_its_own_command_does(world: World) -> None:
+def test_a_switchover_is_requested_like_cnpg_promote(world: World) -> None:
     database, ready = world.the(PostgresStore), injector(world)
     before = database.leading_pod()
     ready.once(database.manager.handover(before, "orders-3", awaited=True), [before])
@@ -126,15 +126,15 @@ def test_it_is_asked_for_another_leader_as_its_own_command_does(world: World) ->
     ready.demand_full_strength(1)
 
 
-def test_a_leader_that_hangs_is_missed_later_than_one_that_has_ended(world: World) -> None:
+def test_a_hung_primary_is_detected_later_than_one_that_exited(world: World) -> None:
     database = world.the(PostgresStore)
     settings = database.manager.timing(database.settings(), Clients())
     assert settings.restart().seconds < 30 < settings.takeover().seconds  # seconds that are promised
-    assert "unanswered checks 35 s" in settings.blame(30)[0]
+    assert "failed readiness probes 35 s" in settings.blame(30)[0]
 
 
 @pytest.mark.parametrize("note", [{"cnpg.io/reconciliationLoop": "disabled"}, {"cnpg.io/fencedInstances": '["*"]'}])
-def test_an_operator_that_may_not_act_is_named(world: World, note: dict[str, str]) -> None:
+def test_a_paused_operator_is_reported(world: World, note: dict[str, str]) -> None:
     cluster: Any = world.installation.cluster
     cluster.objects["clusters", SPACE, "orders"]["metadata"]["annotations"] = note
     database = world.the(PostgresStore)
@@ -143,6 +143,6 @@ def test_an_operator_that_may_not_act_is_named(world: World, note: dict[str, str
     ]
 
 
-def test_copies_that_ask_for_a_new_leader_too_rarely_are_the_cause_of_a_slow_handover() -> None:
+def test_a_long_retry_interval_explains_a_slow_switchover() -> None:
     assert "the largest part is wal_retrieve_retry_interval 5 s" in budgets.planned_handover(5).cause(5)
     assert budgets.planned_handover(0.5).cause(5) == ""

@@ -1,4 +1,4 @@
-"""The way `pgbackrest`, with Debian's pgBackRest and PostgreSQL: the copy's pod is run as a process."""
+"""The restore method `pgbackrest`, with Debian's pgBackRest and PostgreSQL. The restore pod runs as a process."""
 
 from __future__ import annotations
 
@@ -126,7 +126,7 @@ def _restore(live: Live, held: Held, monkeypatch: pytest.MonkeyPatch) -> tuple[l
     for name, text in files["data"].items():
         (folder / name).write_text(text)
     (server,) = pod["spec"]["containers"]
-    environment = {"PATH": os.environ["PATH"]} | {one["name"]: one["value"] for one in server["env"]}
+    environment = {"PATH": os.environ["PATH"]} | {variable["name"]: variable["value"] for variable in server["env"]}
     rows: list[int] = []
 
     def has_answered() -> bool:
@@ -153,7 +153,7 @@ def _way(database: Any = None, **keys: Any) -> PgBackRest:
     return PgBackRest(database or MagicMock(), PgBackRestSection(**{"stanza": "shop", "options": HOST, **keys}))
 
 
-def test_a_copy_lacks_what_was_archived_after_the_moment(past: Past, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_copy_lacks_wal_archived_after_the_cut_off(past: Past, monkeypatch: pytest.MonkeyPatch) -> None:
     histories = past.switched.histories  # even if it learns of the later timeline
     rows, log = _restore(past.live, replace(past.first, histories=histories), monkeypatch)
     assert rows == [1], log
@@ -167,7 +167,7 @@ def test_a_copy_follows_a_timeline_switch_and_adds_no_file(past: Past, monkeypat
     assert sorted(past.live.folder.glob("repo/**/*")) == before
 
 
-def test_without_the_wal_of_its_backup_a_copy_ends(past: Past, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_restore_fails_without_the_backup_s_wal(past: Past, monkeypatch: pytest.MonkeyPatch) -> None:
     held = replace(past.first, segments=past.first.segments[1:])
     monkeypatch.setattr(wal, "segment_size", lambda _: MIB)
     way = _way()
@@ -177,7 +177,9 @@ def test_without_the_wal_of_its_backup_a_copy_ends(past: Past, monkeypatch: pyte
     assert f"lacks the WAL segment {held.start}, which the backup {held.backup} needs" in str(way.why(log)[0])
 
 
-def test_a_pinned_file_that_does_not_come_is_no_end_of_the_archive(past: Past, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failed_wal_fetch_is_not_treated_as_the_end_of_the_archive(
+    past: Past, monkeypatch: pytest.MonkeyPatch
+) -> None:
     gone = f"{int(past.live.held().segments[-1], 16) + 1:024X}"
     held = replace(past.live.held(), segments=[*past.live.held().segments, gone])
     rows, log = _restore(past.live, held, monkeypatch)
@@ -221,13 +223,13 @@ def test_the_first_missing_segment_is_named(segments: list[str], gap: str, lines
         ({"options": {"repo1-host": "backup"}}, "no SSH"),
         ({"options": HOST | {"repo1-cipher-pass": "x"}}, "name it under `secrets`"),
         ({"options": HOST | {"pg1-host": "live"}}, "holdfast sets pg1-host itself"),
-        ({"options": HOST | {"--repo1-path": "/"}}, "is no option of pgBackRest"),
-        ({"options": {"repo1-type": "s3", "repo1-s3-endpoint": "s3.example.test"}}, "name its `networks`"),
+        ({"options": HOST | {"--repo1-path": "/"}}, "is not a pgBackRest option"),
+        ({"options": {"repo1-type": "s3", "repo1-s3-endpoint": "s3.example.test"}}, "set `networks`"),
         ({"networks": ["the cloud"]}, "does not appear to be an IPv4 or IPv6 network"),
     ],
     ids=["on a volume", "ssh", "a secret in the open", "another server", "dashes", "no network", "no CIDR"],
 )
-def test_what_no_copy_could_use_is_refused(keys: dict[str, Any], told: str) -> None:
+def test_unusable_repository_options_are_rejected(keys: dict[str, Any], told: str) -> None:
     with pytest.raises(ValidationError, match=told):
         _way(**keys)
 

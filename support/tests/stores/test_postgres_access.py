@@ -1,4 +1,4 @@
-"""A PostgreSQL or Patroni that keeps the suite out is unknown, with a remedy; a dispute about the leader is red."""
+"""Denied access to PostgreSQL or Patroni is inconclusive, with a remedy. Disagreement about the primary fails."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_the_account_of_the_readme_is_enough(members: Members, tmp_path: Path) -
         ({"user": "app"}, "", "GRANT pg_monitor TO app"),
     ],
 )
-def test_an_account_that_is_turned_away(
+def test_a_rejected_account_gets_a_remedy(
     members: Members, tmp_path: Path, account: dict[str, str], observation: str, remedy: str
 ) -> None:
     for step in (one_leads, loses_nothing, injector):
@@ -72,7 +72,7 @@ def test_no_writer_begins_with_a_wrong_password(members: Members, tmp_path: Path
 
 
 @pytest.mark.parametrize("closed", [("port",), ("api",), ("port", "api")], ids=" and ".join)
-def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
+def test_a_blocking_network_policy_gets_a_policy_as_remedy(
     members: Members, tmp_path: Path, closed: tuple[str, ...]
 ) -> None:
     world: Any = members.scenario(tmp_path)
@@ -82,60 +82,62 @@ def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
         one_leads(world)
     (policy,) = re.findall("echo '(.*)'", str(raised.value))
     (rule,) = json.loads(policy)["spec"]["ingress"]
-    assert {one["port"] for one in rule["ports"]} == {members.port, members.api}
+    assert {port["port"] for port in rule["ports"]} == {members.port, members.api}
 
 
-def test_a_port_on_which_nobody_listens(members: Members, tmp_path: Path) -> None:
-    with raises_explained(AccessDenied, observation="refuses.*every pod", remedy="key `port`"):
+def test_a_closed_port_gets_a_remedy(members: Members, tmp_path: Path) -> None:
+    with raises_explained(AccessDenied, observation="refuses.*every pod", remedy="Set `port`"):
         one_leads(members.scenario(tmp_path, port=free_port()))
-    with raises_explained(AccessDenied, observation="refuses.*every pod", remedy="key `patroni.port`"):
+    with raises_explained(AccessDenied, observation="refuses.*every pod", remedy="Set `patroni.port`"):
         one_leads(members.scenario(tmp_path, patroni={"port": free_port()}))
 
 
-def test_an_api_that_speaks_https_is_asked_so(members: Members, tmp_path: Path) -> None:
+def test_patroni_s_api_is_queried_over_https_if_it_uses_tls(members: Members, tmp_path: Path) -> None:
     errors = list[str]()
     with patroni(certificate=certificate(tmp_path), errors=errors) as port:
         assert wrong_with(members.scenario(tmp_path, patroni={"port": port}).installation.database) == []
     assert errors == [], "Patroni would log each, and a red result would blame that"
     with patroni(("db-0", "db-1"), certificate=certificate(tmp_path)) as port:
         database = members.scenario(tmp_path, patroni={"port": port}).installation.database
-        assert wrong_with(database) == ["db-1 takes db-1 for the leader"]
+        assert wrong_with(database) == ["db-1 reports db-1 as the primary"]
 
 
-def test_an_api_that_wants_a_sign_in(members: Members, tmp_path: Path) -> None:
-    with patroni(status=401) as port, raises_explained(AccessDenied, observation="with 401"):
+def test_an_api_that_requires_a_login_gets_a_remedy(members: Members, tmp_path: Path) -> None:
+    with patroni(status=401) as port, raises_explained(AccessDenied, observation="returned 401"):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 
 
-@pytest.mark.parametrize(("named", "told"), [(("db-0", "db-1"), "db-1 takes db-1"), (("db-0",), "db-1 .*(?i:connect)")])
-def test_a_patroni_that_disagrees_or_is_down_is_red(
+@pytest.mark.parametrize(
+    ("named", "told"), [(("db-0", "db-1"), "db-1 reports db-1"), (("db-0",), "db-1 .*(?i:connect)")]
+)
+def test_a_patroni_that_disagrees_or_is_down_fails(
     members: Members, tmp_path: Path, named: tuple[str, ...], told: str
 ) -> None:
-    with patroni(named) as port, raises_explained(Broken, headline="who leads", observation=told):
+    with patroni(named) as port, raises_explained(Broken, headline="single primary", observation=told):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 
 
-def test_what_is_lost_after_all_have_answered_is_red(members: Members, tmp_path: Path) -> None:
+def test_losing_access_after_all_members_responded_fails(members: Members, tmp_path: Path) -> None:
     world: Any = members.scenario(tmp_path)
     injector(world)
     world.installation.observer.dropped = {members.port}
-    with raises_explained(Broken, observation="db-0 does not answer") as broken:
+    with raises_explained(Broken, observation="db-0 does not respond") as broken:
         one_leads(world)
-    assert "db-1 does not answer" in broken.value.explanation.observations[-1]
+    assert "db-1 does not respond" in broken.value.explanation.observations[-1]
 
 
-def test_a_member_that_is_down_and_a_second_primary_are_red(tmp_path: Path) -> None:
+def test_a_member_that_is_down_and_a_second_primary_fail(tmp_path: Path) -> None:
     with running() as own:
         world = own.scenario(tmp_path)
         own.stop(1)
-        with raises_explained(Broken, observation="db-1 does not answer"):
+        with raises_explained(Broken, observation="db-1 does not respond"):
             one_leads(world)
         own.start(1)
         until(lambda: own.do("SELECT 1", member=1), "the replica is back")
         worlds = [own.scenario(tmp_path), own.scenario(tmp_path, patroni={"port": free_port()})]
         own.do("SELECT pg_promote()", member=1)
         for world in worlds:
-            with raises_explained(Broken, observation="db-0, db-1 accepts writes"):
+            with raises_explained(Broken, observation="accept writes, but these do: db-0, db-1"):
                 one_leads(world)
 
 
@@ -149,12 +151,12 @@ def test_a_database_with_little_cpu_gets_fewer_connections(members, tmp_path, li
 
 
 @pytest.mark.parametrize("recovers", [True, False])
-def test_a_primary_that_the_writers_overload_is_unknown_and_one_that_hangs_is_red(members, tmp_path, recovers):
+def test_an_overloaded_primary_is_inconclusive_and_a_hung_one_fails(members, tmp_path, recovers):
     world = members.scenario(tmp_path)
     observer, database = world.installation.observer, world.installation.database
     world.suite.limits = Limits(at_rest=0.3, steady=0)
     one_leads(world)
     observer.dropped = {members.port}
     world.traffic = SimpleNamespace(stop=observer.dropped.clear if recovers else bool)
-    with pytest.raises(Unknown if recovers else Broken, match="most_per_second" if recovers else "who leads"):
+    with pytest.raises(Unknown if recovers else Broken, match="most_per_second" if recovers else "single primary"):
         health_checks.demand_one_leader_under_traffic(world, database)

@@ -73,7 +73,7 @@ def test_the_settings_of_each_server_count(members: Members, tmp_path: Path, mem
 
 
 @pytest.mark.parametrize(("own", "user"), [("DATABASE postgres", "holdfast"), ("ROLE postgres", "postgres")])
-def test_a_safe_setting_of_the_suite_s_own_session_hides_nothing(
+def test_a_safe_override_for_holdfast_s_session_hides_nothing(
     members: Members, tmp_path: Path, own: str, user: str
 ) -> None:
     members.configure("synchronous_commit", "off")
@@ -81,7 +81,7 @@ def test_a_safe_setting_of_the_suite_s_own_session_hides_nothing(
     assert risks(members, tmp_path, {"user": user}) == [f"{EARLY} off for the server"]
 
 
-def test_a_server_s_setting_that_cannot_be_seen_is_unknown(members: Members, tmp_path: Path) -> None:
+def test_a_hidden_server_setting_is_inconclusive(members: Members, tmp_path: Path) -> None:
     members.do(f"ALTER ROLE holdfast {ON}")
     with raises_explained(AccessDenied, remedy="ALTER ROLE holdfast RESET synchronous_commit"):
         risks(members, tmp_path)
@@ -93,7 +93,7 @@ def test_an_unlogged_table_of_another_database_is_a_risk(members: Members, tmp_p
 
 
 @pytest.mark.parametrize(("value", "found"), [("local", 0), ("off", 1)])
-def test_without_failover_its_own_disk_is_enough(members: Members, tmp_path: Path, value: str, found: int) -> None:
+def test_without_failover_a_local_commit_is_enough(members: Members, tmp_path: Path, value: str, found: int) -> None:
     members.do(f"ALTER DATABASE app SET synchronous_commit = {value}")
     assert len(risks(members, tmp_path, patroni=None)) == found
 
@@ -102,10 +102,10 @@ def test_a_refusal_says_whether_something_was_stopped_before_it(members: Members
     members.do(f"ALTER DATABASE app {OFF}")
     world = members.scenario(tmp_path)
     database, ready = world.installation.database, injector(world)
-    with raises_explained(Refusal, headline=r"off.*database app.*Nothing was stopped\."):
+    with raises_explained(Refusal, headline=r"off.*database app.*No fault was injected\."):
         health_checks.refuse_loss(world, database)
     ready.struck = True
-    with pytest.raises(Refusal, match=r"Nothing more was stopped after the earlier fault\."):
+    with pytest.raises(Refusal, match=r"No further fault was injected\."):
         health_checks.refuse_loss(world, database)
 
 
@@ -122,8 +122,8 @@ def test_an_account_that_may_not_read_the_files_goes_by_the_manifests(members: M
     def codes(**account: str) -> list[str]:
         world = members.scenario(tmp_path, account)
         database = world.installation.database
-        database.declared = [rules.UNSAFE_AT_START.found("it starts with fsync off")]
-        return [one.rule.code for one in database.findings(Deadline(10), Stops.PRIMARY)]
+        database.declared = [rules.UNSAFE_AT_START.found("the server starts with fsync off")]
+        return [finding.rule.code for finding in database.findings(Deadline(10), Stops.PRIMARY)]
 
     assert (codes(), codes(user="postgres")) == (["postgres-unsafe-at-start"], [])
 
@@ -156,10 +156,10 @@ def test_a_websites_database_on_no_volume_at_all_is_not_crashed(
     spec["volumes"], spec["containers"][0]["volumeMounts"][0]["mountPath"] = [{"name": "data", "emptyDir": {}}], mount
     database = members.within(cluster, tmp_path, replicas=1).installation.database
     monkeypatch.setattr(type(database), "is_watched", False)
-    assert [one.rule.code for one in database.risks(Deadline(10))] == found
+    assert [finding.rule.code for finding in database.risks(Deadline(10))] == found
 
 
-def test_the_volume_of_the_write_ahead_log_is_asked_too(members: Members, tmp_path: Path) -> None:
+def test_the_wal_volume_is_also_checked_for_space(members: Members, tmp_path: Path) -> None:
     system, asked = members.scenario(tmp_path).installation, list[str]()
     system.cluster.answer = lambda _, words: asked.append(words[-1]) or ExecResult("", "", 0)
-    assert (system.database.room(), {Path(one).name for one in asked}) == ([], {"pg_wal"})
+    assert (system.database.room(), {Path(path).name for path in asked}) == ([], {"pg_wal"})

@@ -76,7 +76,7 @@ def test_leader_ledger_and_clean_up_follow_a_promotion(tmp_path: Path) -> None:
             members.stop(0)
             outcome, error = write(traffic)
             assert (outcome, "refused" in error, "read-only" in error) == ("fail", True, True)
-            with raises_explained(Unknown, headline="no primary of orders"):
+            with raises_explained(Unknown, headline="orders cannot be read from a primary"):
                 database.risks(Deadline(0))
             members.do("SELECT pg_promote()", member=1)
             assert write(traffic) == ("ok", "db-1")
@@ -85,7 +85,7 @@ def test_leader_ledger_and_clean_up_follow_a_promotion(tmp_path: Path) -> None:
         assert members.do("SELECT to_regnamespace('holdfast')", member=1) is None
 
         members.start(0)
-        assert "db-0, db-1 accepts writes, by address db-0 leads" in wrong_with(database)
+        assert "only db-0 should accept writes, but these do: db-0, db-1" in wrong_with(database)
 
 
 def test_the_observer_chooses_the_same_host_as_libpq(members: Members) -> None:
@@ -140,10 +140,10 @@ def test_the_writer_allows_each_host_its_time_and_makes_extra_attempts(members: 
 
 def test_every_host_must_be_a_member(members: Members, tmp_path: Path) -> None:
     database = open_database(members, tmp_path, f"{HOSTS},other")
-    assert database.try_out()[0].startswith("the host other of `writes_to` does not answer")
+    assert database.try_out()[0].startswith("the host other of `writes_to` does not respond")
     members.copy(2)
     try:
-        with raises_explained(AccessDenied, observation="other leads.*none of its members"):
+        with raises_explained(AccessDenied, observation="other routes.*not a member"):
             database.write()
     finally:
         members.stop(2)
@@ -159,7 +159,7 @@ def test_a_wrong_password_is_not_blamed_on_a_pooler(members: Members, tmp_path: 
 def test_without_a_primary_replication_is_inconclusive(members: Members, tmp_path: Path) -> None:
     database = open_database(members, tmp_path, writes_to="")
     assert wrong_with(database) == ["the address for writes leads to a replica, too: db-1"]
-    with raises_explained(Unknown, headline="synchronous.*for writes leads"):
+    with raises_explained(Unknown, headline="replication state.*for writes leads"):
         database.risks(Deadline(HUNG_S))
 
     wrong_service = rules.writes_reach_replicas({"service": "db"})

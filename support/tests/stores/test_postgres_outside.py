@@ -1,4 +1,4 @@
-"""A real PostgreSQL as a store outside the cluster, under an account that may only sign in and make a schema."""
+"""A real PostgreSQL as an external store, with an account that may only log in and create a schema."""
 
 from __future__ import annotations
 
@@ -79,33 +79,33 @@ def test_the_harmless_checks_need_no_privilege_and_cause_no_error(rented: Rented
     assert (log.read_text().count("ERROR"), rented.members.do(_LEFT)) == (before, 0)
 
 
-def test_a_name_on_the_replica_is_red_and_has_a_change(rented: Rented) -> None:
+def test_an_address_that_routes_to_a_replica_fails_with_a_fix(rented: Rented) -> None:
     world = rented.scenario()
     store: Any = world.installation.database
     primary, rented.names["orders"] = store.identity(), ADDRESSES[1]
     assert (primary.primary, primary.term, store.identity().primary) == (True, "00000001", False)
     assert store.identity().server != primary.server
-    with raises_explained(Broken, observation="leads to.*read-only"):
+    with raises_explained(Broken, observation="points to.*read-only"):
         outside.demand_primary_at_address(store)
-    assert [one.rule.code for one in store.findings(Deadline(5))] == ["address-not-primary"]
+    assert [finding.rule.code for finding in store.findings(Deadline(5))] == ["address-not-primary"]
     for nothing_known in (store.write, store.remove_own_data, lambda: store.risks(Deadline(5))):
-        with raises_explained(Unknown, headline="read-only|no primary"):
+        with raises_explained(Unknown, headline="read-only|not route to a primary"):
             nothing_known()
 
 
-def test_a_reader_endpoint_is_found_out(rented: Rented, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_reader_endpoint_is_detected(rented: Rented, monkeypatch: pytest.MonkeyPatch) -> None:
     store, turns = rented.store(), cycle([ADDRESSES[0], ADDRESSES[0], ADDRESSES[1]])
     monkeypatch.setattr(store.system.observer, "_resolved", lambda _: next(turns))
     (wrong,) = store.try_out()
-    assert "sometimes leads to a server that is read-only" in wrong
+    assert "sometimes points to a server that is read-only" in wrong
 
 
-def test_a_primary_that_is_set_to_read_only_is_none(rented: Rented) -> None:
+def test_a_read_only_server_does_not_count_as_primary(rented: Rented) -> None:
     rented.members.do("ALTER ROLE tenant SET default_transaction_read_only = on")
     assert rented.store().identity().primary is False
 
 
-def test_a_setting_of_another_role_is_red_with_its_sql(rented: Rented) -> None:
+def test_an_unsafe_setting_of_another_role_fails_with_a_sql_fix(rented: Rented) -> None:
     world = rented.scenario()
     rented.members.do("ALTER ROLE app SET synchronous_commit = off")
     try:
@@ -140,9 +140,9 @@ def test_fsync_is_no_risk_where_commits_wait_for_the_safekeepers_of_neon(rented:
         members.synchronous()
 
 
-def test_a_setting_that_is_hidden_is_not_green(rented: Rented) -> None:
+def test_a_hidden_setting_does_not_pass(rented: Rented) -> None:
     rented.members.do("ALTER ROLE tenant SET synchronous_commit = on")
-    with raises_explained(AccessDenied, observation="hides the server's"):
+    with raises_explained(AccessDenied, observation="is hidden by an override"):
         rented.store().risks(Deadline(5))
 
 
@@ -150,23 +150,23 @@ def test_a_slot_without_a_limit_is_seen(rented: Rented) -> None:
     rented.members.do("SELECT pg_create_physical_replication_slot('forgotten')")
     try:
         assert "forgotten (inactive)" in slots.cannot_fill_the_volume().complaints(slots.read(rented.store()))[0]
-        assert [one.rule.code for one in rented.store().findings(Deadline(5))] == ["postgres-unbounded-slot"]
+        assert [finding.rule.code for finding in rented.store().findings(Deadline(5))] == ["postgres-unbounded-slot"]
     finally:
         rented.members.do("SELECT pg_drop_replication_slot('forgotten')")
 
 
-def test_who_is_kept_out_knows_nothing_and_who_was_in_sees_an_outage(rented: Rented) -> None:
+def test_a_failed_connection_is_an_outage_only_after_a_successful_one(rented: Rented) -> None:
     with raises_explained(AccessDenied, remedy="password of tenant"):
         rented.store(secret="wrong").try_out()
-    with raises_explained(AccessDenied, observation="does not answer", remedy="security group"):
+    with raises_explained(AccessDenied, observation="does not respond", remedy="security group"):
         rented.store(external={"host": HOST, "port": free_port()}).problems(Deadline(5))
     store = rented.store()
     assert store.problems(Deadline(5)) == []
     store.system.observer.dropped.add(rented.members.port)
-    assert "does not answer" in store.problems(Deadline(5))[0]
+    assert "does not respond" in store.problems(Deadline(5))[0]
 
 
-def test_nothing_is_written_without_consent(rented: Rented) -> None:
+def test_nothing_is_written_without_opt_in(rented: Rented) -> None:
     with pytest.raises(Skipped, match=r"allow\.test_data"):
         begin_writing(rented.store(allowed=False))
     assert rented.members.do(_LEFT) == 0
@@ -192,13 +192,13 @@ def test_its_ledger_is_written_read_back_and_removed(rented: Rented, timeline: b
     assert (rented.members.do(_LEFT), list(place.read())) == (0, []), "a server without the table has no row"
 
 
-def test_rows_are_neither_read_nor_called_removed_on_a_former_primary(rented: Rented) -> None:
+def test_rows_are_neither_read_nor_reported_removed_on_a_former_primary(rented: Rented) -> None:
     world = rented.scenario()
     store: Any = world.installation.database
     traffic, rented.names["orders"] = store.write(), ADDRESSES[1]
-    with raises_explained(Unknown, headline="no primary"):
+    with raises_explained(Unknown, headline="does not route to a primary"):
         store.read_back(traffic)
-    assert "rows are left in holdfast.ledger" in str([one.error for one in world.clean_ups.run()])
+    assert "rows are left in holdfast.ledger" in str([result.error for result in world.clean_ups.run()])
     rented.names["orders"] = ADDRESSES[0]
     assert (store.remove_own_data(), rented.members.do(_LEFT)) == ("the table holdfast.ledger", 0)
 
@@ -219,7 +219,7 @@ def test_rows_are_not_read_from_a_replica_to_which_the_name_flips_back(
         members.do("SELECT pg_wal_replay_resume()", member=1)
 
 
-def test_uninstall_drops_nothing_without_consent(rented: Rented) -> None:
+def test_uninstall_drops_nothing_without_opt_in(rented: Rented) -> None:
     rented.store().write()
     assert (rented.store(allowed=False).remove_own_data(), rented.members.do(_LEFT)) == ("", 1)
 
@@ -262,7 +262,7 @@ def test_the_server_is_verified_where_the_profile_asks(rented: Rented) -> None:
     try:
         assert write(rented.store(tls={"authority": "ca/right"}).write())[0] == "ok"
         for host, trusted in ((ADDRESSES[0], "ca/wrong"), (ADDRESSES[0], "public"), (ADDRESSES[1], "ca/right")):
-            with raises_explained(AccessDenied, remedy="Name the CA"):
+            with raises_explained(AccessDenied, remedy="`tls.authority` to the CA"):
                 rented.store(host=host, tls={"authority": trusted}).identity()
     finally:
         for member in (0, 1):
@@ -270,7 +270,7 @@ def test_the_server_is_verified_where_the_profile_asks(rented: Rented) -> None:
 
 
 @pytest.mark.parametrize("what", ["command-line options", "the option statement_timeout"])
-def test_a_proxy_that_refuses_options_is_asked_without_them(what: str) -> None:
+def test_a_proxy_that_rejects_startup_options_is_queried_without_them(what: str) -> None:
     refusal = f"Feature not supported: RDS Proxy currently doesn\N{RIGHT SINGLE QUOTATION MARK}t support {what}."
 
     async def proxy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

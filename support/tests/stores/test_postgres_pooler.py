@@ -1,4 +1,4 @@
-"""A real PgBouncer in transaction mode as the way of the writers to a real PostgreSQL."""
+"""Writers that reach a real PostgreSQL through a real PgBouncer in transaction mode."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def behind(members: Members, port: int, folder: Path, account: Any = (), **entry
     return members.within(cluster, folder, account, service=f"pooler:{port}", **entry).installation.database
 
 
-def test_the_primary_is_the_one_that_answers_through_it(members: Members, pooler: int, tmp_path: Path) -> None:
+def test_the_primary_is_identified_through_the_pooler(members: Members, pooler: int, tmp_path: Path) -> None:
     with patroni(synchronous="db-1") as api:
         for manager in ({}, {"failover_by": "repmgr"}, {"patroni": {"port": api}}):
             database = behind(members, pooler, tmp_path, **manager)
@@ -49,9 +49,7 @@ def test_the_primary_is_the_one_that_answers_through_it(members: Members, pooler
             assert database.leading_pod().name == "db-0"
 
 
-def test_the_writer_goes_through_it_and_leaves_nothing_in_the_pool(
-    members: Members, pooler: int, tmp_path: Path
-) -> None:
+def test_the_writer_uses_the_pooler_and_leaves_no_session_state(members: Members, pooler: int, tmp_path: Path) -> None:
     database = behind(members, pooler, tmp_path)
     with writing(database) as traffic:
         assert [write(traffic) for _ in range(7)] == [("ok", "db-0")] * 7  # psycopg would prepare the sixth
@@ -61,14 +59,14 @@ def test_the_writer_goes_through_it_and_leaves_nothing_in_the_pool(
     assert database.own_sql.value(ADDRESSES[0], left) != "00", "a member itself is given a time limit"
 
 
-def test_one_that_leads_to_a_replica_is_red(members: Members, pooler: int, tmp_path: Path) -> None:
+def test_a_pooler_that_routes_to_a_replica_fails(members: Members, pooler: int, tmp_path: Path) -> None:
     database = behind(members, pooler, tmp_path, {"database": "app"})
-    assert database.try_out() == ["db-0 accepts writes, by address db-1 leads"]
+    assert database.try_out() == ["only db-1 should accept writes, but these do: db-0"]
 
 
-def test_one_that_is_down_is_red_unless_a_network_policy_explains_it(members: Members, tmp_path: Path) -> None:
+def test_an_unreachable_pooler_fails_unless_a_network_policy_explains_it(members: Members, tmp_path: Path) -> None:
     database = behind(members, free_port(), tmp_path)
-    assert database.try_out()[0].startswith("no member answers through the Service pooler: not connected")
+    assert database.try_out()[0].startswith("no member responds through the Service pooler: not connected")
     database.system.cluster.deny_all()
     with raises_explained(AccessDenied, observation="proxy.*Service pooler", remedy="default-deny"):
         database.try_out()
@@ -77,13 +75,13 @@ def test_one_that_is_down_is_red_unless_a_network_policy_explains_it(members: Me
 @pytest.mark.parametrize(
     ("account", "told"),
     [
-        ({"user": "postgres"}, "postgres to .*database postgres"),
-        ({"database": "template1"}, "holdfast to .*template1"),
+        ({"user": "postgres"}, "postgres and .*database postgres"),
+        ({"database": "template1"}, "holdfast and .*template1"),
     ],
 )
-def test_one_that_refuses_the_account_is_unknown(
+def test_a_pooler_that_rejects_the_account_is_inconclusive(
     members: Members, pooler: int, tmp_path: Path, account: dict[str, str], told: str
 ) -> None:
     for step in ("try_out", "write"):
-        with raises_explained(AccessDenied, observation="Service pooler", remedy=f"pooler pass {told}"):
+        with raises_explained(AccessDenied, observation="Service pooler", remedy=f"Add the user {told}"):
             getattr(behind(members, pooler, tmp_path, account), step)()

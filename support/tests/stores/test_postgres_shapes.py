@@ -1,4 +1,4 @@
-"""A real PostgreSQL that is known by SQL alone: by itself, with replicas, or under a manager that cannot be asked."""
+"""A real PostgreSQL observed only through SQL: standalone, with replicas, or with an unsupported failover manager."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def database_in(members: Members, cluster: Namespace, folder: Path, account: Any
     return members.within(cluster, folder, account, **entry).installation.database
 
 
-def test_a_server_alone(members: Members, tmp_path: Path) -> None:
+def test_a_standalone_server(members: Members, tmp_path: Path) -> None:
     database = database_in(members, namespace(1), tmp_path, replicas=1)
     assert (wrong_with(database), database.try_out(), database.risks(Deadline(10))) == ([], [], [])
     assert members.do("SELECT to_regnamespace('holdfast')") is None, "a check of the profile writes nothing"
@@ -44,7 +44,7 @@ def test_a_server_alone(members: Members, tmp_path: Path) -> None:
         assert [row.seq for row in database.stored(database.leading_pod(), traffic)] == [0]
 
 
-def test_a_server_alone_whose_data_goes_with_its_pod(members: Members, tmp_path: Path) -> None:
+def test_a_standalone_server_without_a_persistent_volume(members: Members, tmp_path: Path) -> None:
     cluster = namespace(1)
     database = database_in(members, cluster, tmp_path, replicas=1)
     database.system.subject = "orders"
@@ -58,7 +58,7 @@ def test_a_server_alone_whose_data_goes_with_its_pod(members: Members, tmp_path:
     ("behind", "told"),
     [
         (["db-0"], ""),
-        (["db-1"], "db-0 accepts writes, by address db-1 leads"),
+        (["db-1"], "only db-1 should accept writes, but these do: db-0"),
         (["db-0", "db-1"], "the address for writes leads to a replica, too: db-1"),
     ],
 )
@@ -101,7 +101,7 @@ def test_patroni_without_records_or_labels_in_kubernetes(members: Members, tmp_p
         assert wrong_with(database_in(members, namespace(), tmp_path, patroni={"port": port})) == []
     with patroni(("db-1", "db-1"), synchronous="db-0") as port:
         found = wrong_with(database_in(members, namespace(), tmp_path, patroni={"port": port}))
-    assert found[0] == "the leader record names db-1, its address belongs to db-0"
+    assert found[0] == "the leader record names db-1, but writes go to db-0"
 
 
 def test_a_member_and_its_patroni_over_ipv6(members: Members, tmp_path: Path) -> None:
@@ -132,11 +132,11 @@ def test_names_from_a_secret_and_a_password_from_a_variable(members: Members, tm
         database = database_in(members, cluster, tmp_path, names | {"secret": f"env:{variable}"})
         assert database.own_sql.value(ADDRESSES[0], "SELECT user || '@' || current_database()") == "holdfast@app"
     for wrong, told in (({"secret": "env:WORD"}, "env:WORD"), ({"user_from": "names/login"}, "names/login")):
-        with raises_explained(Unknown, headline=f"{told} is not there", remedy="<secret>/<key>"):
+        with raises_explained(Unknown, headline=f"{told} was not found", remedy="<secret>/<key>"):
             database_in(members, cluster, tmp_path, names | wrong).try_out()
 
 
-def test_a_check_names_the_right_that_the_writers_lack(members: Members, tmp_path: Path) -> None:
+def test_a_check_names_the_privilege_that_the_writers_lack(members: Members, tmp_path: Path) -> None:
     with raises_explained(AccessDenied, remedy="GRANT CREATE ON DATABASE template1 TO holdfast;"):
         database_in(members, namespace(), tmp_path, {"database": "template1"}).try_out()
 
@@ -168,7 +168,7 @@ def test_replicas_of_one_name_are_told_apart_through_a_failover(trio: Members, t
     traffic = database.write()
     assert write(traffic) == ("ok", "db-0")
     trio.do("SELECT pg_promote()", member=2)
-    assert database.try_out() == ["db-0, db-2 accepts writes, by address db-0 leads"]
+    assert database.try_out() == ["only db-0 should accept writes, but these do: db-0, db-2"]
 
     trio.stop(0)
     cluster.delete("pods", "db-0", SPACE)

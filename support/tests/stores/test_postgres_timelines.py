@@ -28,7 +28,7 @@ def test_a_former_primary_that_is_ahead_on_its_old_timeline_has_not_caught_up(tm
         assert members.do(f"SELECT pg_last_wal_replay_lsn() > '{members.do(ledger.WRITTEN, member=1)}'")
         with monkeypatch.context() as shorter:
             shorter.setattr(ledger, "CATCH_UP_S", 2.0)
-            with raises_explained(Broken, observation="timeline 1,.*leader.* 2"):
+            with raises_explained(Broken, observation="timeline 1,.*primary.* 2"):
                 store.await_caught_up(world, leader, [former])
 
         members.stop(0)

@@ -1,4 +1,4 @@
-"""TLS to a real PostgreSQL: demanded by the profile, and with a client certificate."""
+"""TLS connections to a real PostgreSQL: required by the profile, and with a client certificate."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The suite's table stays out of a user's logical replication, which a real subscriber goes on following."""
+"""The test table stays out of a team's logical replication, so a real subscriber keeps working."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ POLICY = "NetworkPolicy holdfast-copy-fence restricts connections out of copies"
     ],
     ids=["blocked", "silent", "blocked download in a pipe", "damaged"],
 )
-def test_a_blocked_job_is_told_from_a_bad_backup(
+def test_a_blocked_job_is_distinguished_from_a_bad_backup(
     monkeypatch: pytest.MonkeyPatch, log: str, outcome: type[Exception], message: str
 ) -> None:
     monkeypatch.setattr(pods, "logs_of", lambda *_: log)

@@ -1,4 +1,4 @@
-"""What a drill asks real servers: the live one, its replica, and a physical copy that has left recovery."""
+"""The restore drill's queries on real servers: the live one, its replica, and a promoted physical copy."""
 
 from __future__ import annotations
 
@@ -122,12 +122,12 @@ def test_a_server_that_archives_nothing_has_nothing_to_restore(database: Any) ->
     assert risk == "restore: archive_mode is off (PG-116) [postgres-wal-not-archived]"
 
 
-def test_a_manifest_is_told_the_pin(database: Any, tmp_path: Path) -> None:
+def test_a_manifest_gets_the_archive_state_as_variables(database: Any, tmp_path: Path) -> None:
     (tmp_path / "restore.yaml").write_text(_JOB)
     plan = way_of(database).copy(Pin("", wal="000000010000000200000003"), "own")
     secret, job = plan.objects
     (container,) = job["spec"]["template"]["spec"]["containers"]
-    told = {one["name"]: one.get("value") for one in container["env"]}
+    told = {variable["name"]: variable.get("value") for variable in container["env"]}
     assert (told["HOLDFAST_END_LSN"], told["HOLDFAST_PASSWORD"], told["OWN"]) == ("2/400000", None, "x")
     assert job["metadata"]["annotations"] == {"until": told["HOLDFAST_MOMENT"], "since": "2026-01-01"}
     assert container["args"] == ["$(date)"]
@@ -135,16 +135,16 @@ def test_a_manifest_is_told_the_pin(database: Any, tmp_path: Path) -> None:
     assert [plan.account.password] == [*secret["stringData"].values()]
 
 
-def test_a_recovery_target_that_is_not_reached_says_nothing_of_the_backup(database: Any) -> None:
-    with raises_explained(Unknown, remedy="without a target"):
+def test_an_unreached_recovery_target_is_inconclusive(database: Any) -> None:
+    with raises_explained(Unknown, remedy="Remove the recovery target"):
         way_of(database).why("FATAL:  recovery ended before configured recovery target was reached")
 
 
 @pytest.mark.parametrize(
     ("text", "told"),
-    [(None, "No such file"), ("a: [sesame", "no YAML at line 1"), ("- 1", "not made of"), ("", "not made of")],
+    [(None, "No such file"), ("a: [sesame", "invalid YAML at line 1"), ("- 1", "not made of"), ("", "not made of")],
 )
-def test_a_manifest_that_is_none_is_refused(database: Any, tmp_path: Path, text: str | None, told: str) -> None:
+def test_an_invalid_manifest_is_rejected(database: Any, tmp_path: Path, text: str | None, told: str) -> None:
     if text is not None:
         (tmp_path / "restore.yaml").write_text(text)
     with pytest.raises(Refusal, match=told) as refused:
@@ -152,7 +152,7 @@ def test_a_manifest_that_is_none_is_refused(database: Any, tmp_path: Path, text:
     assert "sesame" not in str(refused.value)
 
 
-def test_a_restore_has_exactly_one_way(database: Any) -> None:
+def test_a_restore_has_exactly_one_method(database: Any) -> None:
     restore: type[Section] = type(database.entry.restore)
     with pytest.raises(ValueError, match="name exactly one of"):
         restore.model_validate({"namespace": "copies", "rto_s": 1, "rpo_s": 1})

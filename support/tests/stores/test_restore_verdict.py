@@ -1,4 +1,4 @@
-"""A drill's verdict, its waiting, and what it makes of a copy's pods."""
+"""The restore drill's verdict, the length of its write phase, and how it interprets the restore's pods."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def test_the_loss_lies_between_the_first_missing_write_and_the_last_kept_one() -
     seen = restored(range(80))
     assert (seen.age, seen.loss.lost, seen.loss.confirmed) == (Bounds(19.5, 22), 20, 100)
     assert seen.judge(30) is None
-    assert "lacks what was confirmed 19.5 s before" in str(seen.judge(19))
+    assert "lacks data that was confirmed 19.5 s earlier" in str(seen.judge(19))
     assert isinstance(replace(seen, cycle=replace(seen.cycle, seconds=5)).judge(20), Unknown)
 
 
@@ -46,8 +46,8 @@ def test_what_was_archived_after_the_pin_counts_as_lost() -> None:
     assert isinstance(seen.judge(40), Broken)
 
 
-def test_a_write_without_confirmation_is_no_hole() -> None:
-    writes = [replace(one, outcome="info") if one.seq == 5 else one for one in WRITES]
+def test_an_unconfirmed_write_is_not_a_gap() -> None:
+    writes = [replace(write, outcome="info") if write.seq == 5 else write for write in WRITES]
     assert loss(writes, {*range(100)} - {5}, (100, 101), Archived()).holes == 0
 
 
@@ -61,13 +61,13 @@ def test_a_write_without_confirmation_is_no_hole() -> None:
         (restored(range(100), copy=Contents(set(), {})), "The restored copy is empty"),
         (restored(range(100), copy=Contents({"carts"}, {})), "has no table orders"),
         (restored(range(100), copy=Contents({"carts"}, {"orders": False})), "has no rows in orders"),
-        (restored(range(100), cycle=Cycle(inf, rules.RARE_WAL.found("it is off"))), "without limit"),
+        (restored(range(100), cycle=Cycle(inf, rules.RARE_WAL.found("it is off"))), "indefinitely"),
         (restored([], reach=Bounds(300, 310), cycle=Cycle(86400, rules.RARE_BACKUP.found("nightly"))), "for 24 hours"),
-        (restored([], reach=Bounds(7200, 7210)), "confirmed 2 hours before"),
+        (restored([], reach=Bounds(7200, 7210)), "confirmed 2 hours earlier"),
     ],
     ids=["hole", "changed", "gap", "stale", "empty", "no-table", "no-rows", "no-timeout", "lucky", "old"],
 )
-def test_a_broken_backup_has_its_cause_and_a_change(seen: Restored, told: str) -> None:
+def test_a_broken_backup_has_a_cause_and_a_fix(seen: Restored, told: str) -> None:
     error = seen.judge(900)
     assert isinstance(error, Broken)
     assert told in str(error)
@@ -77,7 +77,7 @@ def test_a_broken_backup_has_its_cause_and_a_change(seen: Restored, told: str) -
     assert cause.code in error.explanation.advice.changes[0].codes
 
 
-def test_a_backup_older_than_the_writes_is_kept_only_by_its_time_and_its_contents() -> None:
+def test_a_backup_older_than_the_writes_is_judged_by_its_time_and_contents() -> None:
     nothing = Contents(set(), {})
     old = restored([], reach=Bounds(300, 310), cycle=Cycle(600, rules.RARE_BACKUP.found("every 10 minutes")))
     assert old.judge(900) is None
@@ -85,17 +85,17 @@ def test_a_backup_older_than_the_writes_is_kept_only_by_its_time_and_its_content
     assert isinstance(replace(old, live=nothing, copy=nothing, tables=[]).judge(900), Unknown)
 
 
-def test_a_backup_of_another_database_is_not_kept() -> None:
+def test_a_backup_of_another_database_does_not_pass() -> None:
     other, most = (Contents(names, {}) for names in ({"jobs", "users"}, {"orders"}))
     assert "no rows in 2 of the 2 tables" in str(restored(range(100), copy=other, tables=[]).judge(900))
     assert restored(range(100), copy=most, tables=[]).judge(900) is None
 
 
-def test_an_archive_that_stands_still_is_not_kept_for_having_stopped_lately() -> None:
+def test_a_recently_stalled_archive_does_not_pass() -> None:
     failing = Pin("the WAL", wal="1", behind=[rules.NOT_ARCHIVED.found("archive_command fails")])
     error = restored([], reach=Bounds(0, 200), pin=failing).judge(3600)
     assert isinstance(error, Unknown)
-    assert "got nothing for 99.5 s, although archive_timeout is 30 s" in error.explanation.headline
+    assert "received no data for 99.5 s, although archive_timeout is 30 s" in error.explanation.headline
     assert [detail.text for detail in error.explanation.details] == ["archive_command fails"]
 
 
@@ -110,8 +110,8 @@ def test_an_archive_that_stands_still_is_not_kept_for_having_stopped_lately() ->
         (300, 90000, False, 1500),
     ],
 )
-def test_the_writing_ends(cycle: float, rpo: float, held: bool, seconds: int) -> None:
-    assert next(one for one in range(2000) if writing.is_enough(one, cycle, rpo, held=held)) == seconds
+def test_the_length_of_the_write_phase(cycle: float, rpo: float, held: bool, seconds: int) -> None:
+    assert next(elapsed for elapsed in range(2000) if writing.is_enough(elapsed, cycle, rpo, held=held)) == seconds
 
 
 @pytest.mark.parametrize(
@@ -156,7 +156,7 @@ def test_a_backup_whose_job_is_gone_began_when_it_was_due(text: str, began: str)
     assert f"2026-03-03 {began}:00 UTC" in schedule.pin_of(with_cronjob([], schedule=text), "dump").told
 
 
-def test_a_schedule_that_cannot_be_read_is_unknown() -> None:
+def test_an_invalid_schedule_is_inconclusive() -> None:
     with pytest.raises(Unknown, match="cannot be read"):
         cron.longest_gap("0 0 * * *", "Nowhere/Land", datetime(2026, 3, 3, tzinfo=UTC))
 
@@ -172,7 +172,7 @@ def pod(phase: str = "Running", *, job: str = "", ready: bool = False, **contain
 def job(*conditions: str) -> Any:
     return {
         "metadata": {"name": "load"},
-        "status": {"conditions": [{"type": one, "status": "True"} for one in conditions]},
+        "status": {"conditions": [{"type": condition, "status": "True"} for condition in conditions]},
     }
 
 
@@ -187,12 +187,12 @@ UP, EXITED = pod(ready=True), {"terminated": {"exitCode": 1}}
     ("seen", "jobs", "events", "field", "told"),
     [
         ([UP], [job("Complete")], [], "address", "10.0.0.1"),
-        ([UP, pod(job="load")], [job()], [], "waits", "the Job load runs"),
-        ([UP, pod("Failed", job="load", state=EXITED)], [job()], [], "waits", "the Job load runs"),
+        ([UP, pod(job="load")], [job()], [], "waits", "the Job load is still running"),
+        ([UP, pod("Failed", job="load", state=EXITED)], [job()], [], "waits", "the Job load is still running"),
         ([pod("Failed", job="load", state=EXITED)] * 3, [job()], [], "failed", "main exited with 1"),
         ([UP], [job("Failed")], [], "failed", "the Job load has failed"),
         ([pod("Failed", state=EXITED)], [], [], "failed", "copy has failed"),
-        ([pod(state=EXITED, restartCount=2)], [], [], "failed", "again and again"),
+        ([pod(state=EXITED, restartCount=2)], [], [], "failed", "keeps crashing"),
         ([pod(state={"running": {}}, lastState=EXITED, restartCount=2)], [], [], "waits", "not ready"),
         ([pod("Failed", state={"terminated": {"reason": "OOMKilled"}})], [], [], "hindered", "OOMKilled"),
         ([pod("Pending", state={"waiting": {"reason": "ErrImagePull"}})], [], [], "hindered", "ErrImagePull"),
@@ -202,7 +202,7 @@ UP, EXITED = pod(ready=True), {"terminated": {"exitCode": 1}}
     ],
     ids=["up", "loading", "retry", "third", "job", "pod", "loop", "again", "memory", "image", "mount", "quota", "none"],
 )
-def test_a_failed_backup_is_told_from_a_hindering_cluster(
+def test_a_failed_backup_is_distinguished_from_a_cluster_problem(
     seen: Any, jobs: Any, events: Any, field: str, told: str
 ) -> None:
     progress = pods.progress(seen, jobs, events, SERVER)

@@ -76,17 +76,17 @@ def test_sound_data_has_no_differences(server: psycopg.Connection[Any]) -> None:
     assert differences(server, AGREED) == []
 
 
-def test_rows_without_their_owner_are_counted(server: psycopg.Connection[Any]) -> None:
+def test_orphaned_rows_are_counted(server: psycopg.Connection[Any]) -> None:
     damage = 'INSERT INTO "order" VALUES (1, 5, 1), (2, 1, 5); INSERT INTO "50% off; --" VALUES (1, 1)'
     assert differences(server, AGREED, damage) == [
-        "2 order in the shop are without customer",
-        "1 50% off; -- in the shop are without Shop.Shelf",
+        "2 rows of order in the shop have no parent row in customer",
+        "1 rows of 50% off; -- in the shop have no parent row in Shop.Shelf",
     ]
 
 
 @pytest.mark.parametrize("name", ["two words", "a.b.c.d", 'half"', "x'; DROP TABLE note; --", "nowhere.note"])
-def test_any_name_is_only_a_name(server: psycopg.Connection[Any], name: str) -> None:
+def test_table_names_cannot_inject_sql(server: psycopg.Connection[Any], name: str) -> None:
     assert differences(server, {name: "", "note": name}) == [
         f"the schema of the shop is incomplete: {name} missing",
-        f"the schema of the shop is incomplete: it accepts note without {name}",
+        f"the schema of the shop is incomplete: note has no validated foreign key to {name}",
     ]

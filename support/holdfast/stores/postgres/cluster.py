@@ -175,7 +175,7 @@ class Postgres(
             primary = self.leading_pod() if len(pods) > 1 else pods[0]
             check_volume = not self.entry.failover and (self.is_watched or self._lacks_data_volume(primary))
             volume_findings = rules.detect_missing_volume(self, primary) if check_volume else []
-            return self._find_data_loss_risks(primary, [], volume_findings, replicated=False)
+            return self._losses(primary, [], volume_findings, replicated=False)
         view = self.view(deadline)
         while not view.knows_replication and len(view.behind) < 2 and not deadline.over:  # a failover may be ending
             SYSTEM_CLOCK.sleep(deadline.left(at_most=_PRIMARY_POLL_S))
@@ -192,7 +192,7 @@ class Postgres(
         async_findings = [
             rules.ASYNCHRONOUS.found(problem, passing=not is_configured_async) for problem in asynchrony_in(view)
         ]
-        return self._find_data_loss_risks(view.leader.pod, replicas, async_findings)
+        return self._losses(view.leader.pod, replicas, async_findings)
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
         """Return the settings that put promises at risk.
@@ -457,7 +457,7 @@ class Postgres(
             return [f"the settings fsync and synchronous_commit cannot be read ({error.error})"]
         return [risk for setting in settings if (risk := setting.risk())]
 
-    def _find_data_loss_risks(
+    def _losses(
         self, leader: Pod, replicas: Sequence[Pod], known_risks: Sequence[str] = (), *, replicated: bool = True
     ) -> list[str]:
         """Return `known_risks` plus the settings and unlogged tables that can lose confirmed writes.

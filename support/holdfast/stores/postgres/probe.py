@@ -67,7 +67,7 @@ class DirectProbe(LedgerProbe):
         """
         self._keep_idle_until = time.monotonic() + self._max_reuse_s
         self._prune_idle()
-        if not self._idle and self._may_open() and (error := await self._check_tcp()):
+        if not self._idle and self._may_open() and (error := await self._unreachable()):
             return Result("fail", f"not connected: {error}")
         self._prune_idle()
         if self._idle:
@@ -89,7 +89,7 @@ class DirectProbe(LedgerProbe):
             and time.monotonic() >= self._last_opened_at + _OPEN_EVERY_S
         )
 
-    async def _check_tcp(self) -> str:
+    async def _unreachable(self) -> str:
         """Open a plain TCP connection to the server. Return the error, or an empty string on success.
 
         Any number of attempts can wait here without putting load on the server.
