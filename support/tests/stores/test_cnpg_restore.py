@@ -205,7 +205,7 @@ def test_a_cluster_without_an_object_store_has_no_backup(live: Platform, plugins
 
 def test_an_unsupported_archiver_is_rejected(live: Platform) -> None:
     live.spec |= {"backup": {}, "plugins": [{"name": "other.example.com", "isWALArchiver": True}]}
-    with pytest.raises(Refusal, match="`restore.manifest`"):
+    with pytest.raises(Refusal, match=r"`restore\.manifest`"):
         live.way().pin()
 
 
