@@ -60,7 +60,7 @@ frontend site
 _STEP = {"verb": "get", "method": "GET", "target": "/", "sentence": "looks", "timeout_s": 5, "wait_s": 0}
 _STEP |= {"expect": {"status": [], "contains": ["Welcome"], "lacks": [], "headers": {}, "json": {}}}
 _STEP |= {"json": None, "text": None, "basic": "", "id": "", "follow": False, "signs_in": False}
-_STEP |= {key: {} for key in ("query", "headers", "form", "keep", "then_send", "values", "writes", "confirms")}
+_STEP |= {key: {} for key in ("query", "headers", "form", "files", "keep", "then_send", "values", "writes", "confirms")}
 
 
 def free_port():
@@ -115,6 +115,7 @@ def measure(checkout, patch, probes, frozen):
         (journal := Journal()).feed((Path(folder) / "bench.ndjson").read_bytes())
     by_way = [journal.attempts(probe.name) for probe in probes]
     failed = sum(not attempt.ok for attempts in by_way for attempt in attempts)
+    assert failed < sum(map(len, by_way)), f"Every attempt failed, so there is nothing to measure: {by_way[0][0]}"
     late = [attempt.start - attempt.planned for attempts in by_way for attempt in attempts]
     width = max(gap.upper - gap.lower for gap in (longest(gaps(attempts, journal.begin)) for attempts in by_way))
     times = (cpu / len(late), median(late), quantiles(late, n=20)[-1], width)
