@@ -69,3 +69,7 @@ def answers_come_from_installed_version(context: BehaveContext) -> None:
         matcher,
         "A response did not come from the installed version",
     )
+
+
+# Former names, which a team's own steps may import.
+front_opens_shop = proxy_calls_application

@@ -95,3 +95,7 @@ def copy_has_everything(context: BehaveContext, limit: Duration) -> None:
 def copy_has_what_was_agreed(context: BehaveContext) -> None:
     """The restored database has all confirmed writes, except for the recent period that the profile allows."""
     context.world.things.get(drill.Pinned).demand_contents()
+
+
+# Former names, which a team's own steps may import.
+remaining_copy_is_the_first = remaining_replica_is_synchronous

@@ -398,3 +398,9 @@ def all_took_at_most(context: Context, limit: Duration) -> None:
         less_than_or_equal_to(float(limit)),
         f"Getting the first answer from a new model took longer than {limit}",
     )
+
+
+# Former names, which a team's own steps may import.
+closed_stays_closed = invalid_credentials_stay_rejected
+it_is_really_there = created_resource_exists_once
+everybody_agrees = components_list_same_models

@@ -90,3 +90,7 @@ def old_number_is_in_no_log(context: Context) -> None:
 def requests_are_logged(context: Context, part: str) -> None:
     """This part has logged each request under the ID that its response carried."""
     request_ids.demand_logged(context.world, part)
+
+
+# Former names, which a team's own steps may import.
+use_is_known = resource_usage_is_reported

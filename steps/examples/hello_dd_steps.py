@@ -248,3 +248,8 @@ def customers_send_mixed_requests(context: Context) -> None:
     counter_readings, expected_logs = busy_day.live(context.world)
     context.world.things.put(counter_readings)
     context.world.things.put(expected_logs)
+
+
+# Former names, which a team's own steps may import.
+customer_brings_number = customer_sends_invalid_request_id
+customers_live_a_day = customers_send_mixed_requests

@@ -113,3 +113,8 @@ def salesperson_has_session_and_basket(context: Context) -> None:
 def owner_is_signed_in(context: Context, company: str) -> None:
     """Create a shop, sign its owner in as a browser would, and keep requesting a page from every pod."""
     context.world.things.put(web_session.arrive(context.world, company))
+
+
+# Former names, which a team's own steps may import.
+people_live_a_day = users_send_requests_with_secrets
+salesperson_has_left_something = salesperson_has_session_and_basket

@@ -108,3 +108,7 @@ def few_prices_are_left_out(context: Context, missing: int) -> None:
 def others_went_on(context: Context) -> None:
     """The other workers never paused for long, and every accepted valuation finished exactly once."""
     hung_worker.demand_others_went_on(context.world)
+
+
+# Former names, which a team's own steps may import.
+gold_price_is_young = gold_price_is_fresh

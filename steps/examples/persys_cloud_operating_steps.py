@@ -250,3 +250,11 @@ def metric_series_do_not_grow(context: Context) -> None:
 def logs_show_order_history(context: Context, limit: Duration) -> None:
     """The logs show each stage from scheduling to repair, in sequence, under the order's ID."""
     trails.demand_in_order(context.world, limit)
+
+
+# Former names, which a team's own steps may import.
+figures_have_been_read = metrics_have_been_read
+orders_are_as_told = orders_match_responses
+figures_are_true = metrics_match_activity
+figures_do_not_grow = metric_series_do_not_grow
+logs_tell_the_course = logs_show_order_history

@@ -246,3 +246,9 @@ def good_orders_are_undisturbed(context: Context) -> None:
 def hidden_commands_are_harmless(context: Context) -> None:
     """Injected commands created no file and made no request, although they work in the customer's own container."""
     hidden_commands.demand_harmless(context.world)
+
+
+# Former names, which a team's own steps may import.
+customer_wishes = customer_changes_workload_state
+mishap_happens = container_is_disrupted
+every_mishap_happens = three_containers_are_disrupted

@@ -64,3 +64,7 @@ def same_thing_is_stored(context: Context, thing: type[Any]) -> None:
 
     comparison = context.world.things.latest(thing).beside_stored(context.world)
     expect(comparison, rows.is_identical(), f"The stored data differs from what was confirmed: {comparison.name}")
+
+
+# Former names, which a team's own steps may import.
+somebody_pretends = caller_uses_invalid_credentials

@@ -14,28 +14,34 @@ import pytest
 
 from holdfast import plugin
 from holdfast.base.paths import shipped_dir
+from holdfast.old_names import NAMES
 from support.tests.observer.pod import output_in_pod
 
 PUBLIC = ["holdfast", *(module.name for module in pkgutil.iter_modules(plugin.__path__, "holdfast.plugin."))]
 PAGE = (shipped_dir() / "support/docs/extending.md").read_text()
 
 
+def exported_names(module: str) -> list[str]:
+    """Return the module's `__all__` without the names that it keeps for earlier releases."""
+    return [name for name in import_module(module).__all__ if name not in NAMES.get(module, ())]
+
+
 def private_imports(source: str) -> list[str]:
     nodes = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Import | ast.ImportFrom)]
     names = [f"{getattr(node, 'module', '')}.{alias.name}".strip(".") for node in nodes for alias in node.names]
-    public = {f"{module}.{name}" for module in PUBLIC for name in import_module(module).__all__}
+    public = {f"{module}.{name}" for module in PUBLIC for name in exported_names(module)}
     return [name for name in names if re.match(r"holdfast(_lab|_examples)?\.", name) and name not in public]
 
 
 def test_the_page_lists_the_public_modules_with_all_their_names() -> None:
     rows = re.findall(r"^\| \[`(holdfast[\w.]*)`\]\(\S+\) \|.*\|(.*)\|$", PAGE, re.MULTILINE)
     listed = {module: sorted(re.findall(r"`(\w+)`", names)) for module, names in rows}
-    assert listed == {module: sorted(import_module(module).__all__) for module in PUBLIC}
+    assert listed == {module: sorted(exported_names(module)) for module in PUBLIC}
 
 
 @pytest.mark.parametrize("module", PUBLIC)
 def test_each_public_class_and_function_has_a_docstring_of_its_own(module: str) -> None:
-    objects = [getattr(import_module(module), name) for name in import_module(module).__all__]
+    objects = [getattr(import_module(module), name) for name in exported_names(module)]
     defined = [thing for thing in objects if inspect.isclass(thing) or inspect.isfunction(thing)]
     generated = [thing for thing in defined if (thing.__doc__ or "").startswith(f"{thing.__name__}(")]  # by dataclass
     assert [thing for thing in defined if not thing.__doc__ or thing in generated] == []
@@ -44,7 +50,7 @@ def test_each_public_class_and_function_has_a_docstring_of_its_own(module: str) 
 @pytest.mark.parametrize("module", ["holdfast", "holdfast.plugin.checks", "holdfast.plugin.traffic"])
 def test_a_public_name_is_the_real_name(module: str) -> None:
     released_aliases = {"Context", "inject"}
-    for name in set(import_module(module).__all__) - released_aliases:
+    for name in set(exported_names(module)) - released_aliases:
         assert getattr(getattr(import_module(module), name), "__name__", name) == name
 
 
