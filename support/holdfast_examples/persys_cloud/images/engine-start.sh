@@ -3,14 +3,14 @@
 set -euo pipefail
 socket=/run/podman/podman.sock
 
-# The pod outlives an engine that has crashed, and with it the network and the locks of containers that are gone.
+# After an engine crash, the pod still has the network and the locks of containers that no longer exist.
 rm -f "$socket" /dev/shm/libpod_lock
 if ip link delete podman0 2>/dev/null; then
     iptables -t nat --flush
     iptables -t nat --delete-chain
 fi
 
-# Control groups version 2, seen from their root: a group with children may hold no processes.
+# With cgroup v2, move out of the root cgroup: a cgroup with children must not contain processes.
 if [ "$(cat /proc/self/cgroup)" = 0::/ ]; then
     mkdir -p /sys/fs/cgroup/engine
     xargs -rn1 < /sys/fs/cgroup/cgroup.procs > /sys/fs/cgroup/engine/cgroup.procs 2>/dev/null || true
@@ -19,6 +19,6 @@ fi
 
 podman load --quiet --input /opt/workloads.tar > /dev/null
 
-# The engine makes its socket for root alone. 10001 is the agent.
+# The engine creates its socket for root only. 10001 is the agent's user.
 (until chown 10001 "$socket" 2>/dev/null; do sleep 0.1; done) &
 exec podman system service --time=0 "unix://$socket"

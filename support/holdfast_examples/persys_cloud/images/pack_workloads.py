@@ -1,6 +1,6 @@
-"""Packs the images that customers order into one archive, as `docker save` writes it: no registry is needed for them.
+"""Packs the workloads' images into one archive in the format of `docker save`, so that they need no registry.
 
-Called with busybox, the folder of the programs, and the archive to write.
+Usage: pack_workloads.py BUSYBOX PROGRAMS_FOLDER OUTPUT_ARCHIVE
 """
 
 import hashlib
@@ -13,7 +13,7 @@ import tarfile
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-# Name -> its program, and what its first page says.
+# Image name -> (command, text of its index page).
 IMAGES = {
     "localhost/persys-web:1": ("/bin/web", "persys-web 1"),
     "localhost/persys-web:2": ("/bin/web", "persys-web 2"),
@@ -22,50 +22,54 @@ IMAGES = {
 CREATED = "2026-01-01T00:00:00Z"  # always the same, so that the same content makes the same image
 
 
-def packed(files: Mapping[str, bytes], applets: Iterable[str] = (), empty: Iterable[str] = ()) -> bytes:
-    """An archive of these files with their folders, of links to busybox, and of empty folders."""
-    folders = {*empty, *(str(folder) for name in files for folder in Path(name).parents)} - {"."}
-    written = io.BytesIO()
-    with tarfile.open(fileobj=written, mode="w") as archive:
+def packed(files: Mapping[str, bytes], applets: Iterable[str] = (), empty_folders: Iterable[str] = ()) -> bytes:
+    """Return a tar archive with these files and their folders, a symlink to busybox per applet, and empty folders."""
+    folders = set(empty_folders)
+    for name in files:
+        folders.update(str(parent) for parent in Path(name).parents)
+    folders.discard(".")
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w") as archive:
 
-        def add(name: str, kind: bytes, content: bytes = b"", link: str = "") -> None:
+        def add_entry(name: str, kind: bytes, content: bytes = b"", link: str = "") -> None:
             entry = tarfile.TarInfo(name)
             entry.type, entry.size, entry.linkname, entry.mode = kind, len(content), link, 0o755
             archive.addfile(entry, io.BytesIO(content))
 
         for folder in sorted(folders):
-            add(folder, tarfile.DIRTYPE)
+            add_entry(folder, tarfile.DIRTYPE)
         for name, content in sorted(files.items()):
-            add(name, tarfile.REGTYPE, content)
+            add_entry(name, tarfile.REGTYPE, content)
         for applet in applets:
-            add(f"bin/{applet}", tarfile.SYMTYPE, link="busybox")
-    return written.getvalue()
+            add_entry(f"bin/{applet}", tarfile.SYMTYPE, link="busybox")
+    return buffer.getvalue()
 
 
 def archive_of(busybox: Path, programs: Path) -> bytes:
-    """Every image has two layers: the programs, which all share, and its first page."""
-    listed = subprocess.run([busybox, "--list"], check=True, capture_output=True, text=True).stdout.split()
-    files = {str(one.relative_to(programs)): one.read_bytes() for one in programs.rglob("*") if one.is_file()}
-    shared = packed(files | {"bin/busybox": busybox.read_bytes()}, sorted(set(listed) - {"busybox"}), ["etc", "tmp"])
+    """Return an archive of all images. Each has two layers: the shared programs, and its own index page."""
+    applets = subprocess.run([busybox, "--list"], check=True, capture_output=True, text=True).stdout.split()
+    files = {str(path.relative_to(programs)): path.read_bytes() for path in programs.rglob("*") if path.is_file()}
+    shared = packed(files | {"bin/busybox": busybox.read_bytes()}, sorted(set(applets) - {"busybox"}), ["etc", "tmp"])
     contents: dict[str, bytes] = {}
 
-    def kept(content: bytes, ending: str) -> str:
-        name = f"{hashlib.sha256(content).hexdigest()}.{ending}"
+    def add_blob(content: bytes, extension: str) -> str:
+        """Add content to the archive under its SHA-256 digest, and return the file name."""
+        name = f"{hashlib.sha256(content).hexdigest()}.{extension}"
         contents[name] = content
         return name
 
     manifest = []
     for name, (program, page) in IMAGES.items():
-        layers = [kept(shared, "tar"), kept(packed({"www/index.html": f"{page}\n".encode()}), "tar")]
+        layers = [add_blob(shared, "tar"), add_blob(packed({"www/index.html": f"{page}\n".encode()}), "tar")]
         description = {
             "architecture": {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine],
             "os": "linux",
             "created": CREATED,
             "config": {"Cmd": [program], "Env": ["PATH=/bin"]},
-            "rootfs": {"type": "layers", "diff_ids": [f"sha256:{one.removesuffix('.tar')}" for one in layers]},
+            "rootfs": {"type": "layers", "diff_ids": [f"sha256:{layer.removesuffix('.tar')}" for layer in layers]},
             "history": [{"created": CREATED} for _ in layers],
         }
-        config = kept(json.dumps(description).encode(), "json")
+        config = add_blob(json.dumps(description).encode(), "json")
         manifest.append({"Config": config, "RepoTags": [name], "Layers": layers})
     return packed(contents | {"manifest.json": json.dumps(manifest).encode()})
 

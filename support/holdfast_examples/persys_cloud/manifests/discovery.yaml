@@ -21,9 +21,9 @@ spec:
     metadata:
       labels: {app: etcd, app.kubernetes.io/name: etcd}
     spec:
-      enableServiceLinks: false    # etcd would take ETCD_PORT and the like for settings
+      enableServiceLinks: false    # etcd would read variables such as ETCD_PORT as settings
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 5   # it waits for those who watch it; what it has confirmed is on the disk
+      terminationGracePeriodSeconds: 5   # etcd would wait for its watchers; confirmed writes are already on disk
       securityContext: {runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, runAsNonRoot: true}
       containers:
         - name: etcd
@@ -33,14 +33,14 @@ spec:
             - etcd
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls=http://0.0.0.0:2379
-            - --advertise-client-urls=http://127.0.0.1:2379   # its clients are told its Service, and ask nobody
+            - --advertise-client-urls=http://127.0.0.1:2379   # unused: clients are configured with the Service
             - --auto-compaction-mode=periodic
-            - --auto-compaction-retention=1h   # the suite reads the history of a record
+            - --auto-compaction-retention=1h   # holdfast reads the history of records
             - --snapshot-count=2000            # changes that are kept in memory
-            - --max-wals=1                     # files of 64 MB: the volume has room for this one and the next
+            - --max-wals=1                     # each is 64 MB, and the volume only has room for two
             - --log-level=warn
           env:
-            - {name: GOMAXPROCS, value: "1"}   # it mostly waits
+            - {name: GOMAXPROCS, value: "1"}   # mostly idle
           ports: [{name: client, containerPort: 2379}]
           securityContext:
             readOnlyRootFilesystem: true
@@ -49,7 +49,7 @@ spec:
           readinessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5}
           livenessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 5, timeoutSeconds: 2, failureThreshold: 6}
           resources:
-            requests: {cpu: 50m, memory: 64Mi}   # it uses 40m at rest
+            requests: {cpu: 50m, memory: 64Mi}   # uses 40m when idle
             limits: {memory: 384Mi}
           volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
   volumeClaimTemplates:
@@ -64,7 +64,7 @@ metadata:
   name: coredns
   labels: {app: coredns}
 data:
-  # The last number of `success` and `denial` is the shortest time for which an answer is kept: without it, 5 seconds.
+  # The last number of `success` and `denial` is the minimum TTL in the cache. The default would be 5 seconds.
   Corefile: |
     persys.local:1053 {
         etcd {
@@ -81,7 +81,7 @@ data:
         errors
         log
     }
-  # For the suite alone: a DNS server that answers, and knows no name.
+  # Only for tests: a DNS server that responds, but has no records.
   Empty: |
     persys.local:1053 {
         template ANY ANY {
@@ -127,7 +127,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args: [-conf, /etc/coredns/Corefile]
           env:
-            - {name: GOMAXPROCS, value: "1"}   # it mostly waits
+            - {name: GOMAXPROCS, value: "1"}   # mostly idle
             - {name: ETCD_ENDPOINTS, value: "etcd:2379"}
           ports:
             - {name: dns, containerPort: 1053, protocol: UDP}

@@ -1,4 +1,4 @@
-# The gateway: customers come with their certificates, browsers to the plain port.
+# The gateway. Customers connect with client certificates, and browsers sign in on the plain port.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# The stand-in for GitHub: sign-ins, and one repository.
+# The GitHub stub, which provides the OAuth sign-in and one repository.
 apiVersion: v1
 kind: Service
 metadata:

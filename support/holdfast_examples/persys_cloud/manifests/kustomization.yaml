@@ -1,4 +1,4 @@
-# The whole cloud. Its namespace is said here only; no other file names it.
+# The whole cloud. The namespace of its objects is set only here.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: persys-cloud
@@ -15,12 +15,12 @@ labels:
   - pairs: {app.kubernetes.io/part-of: persys-cloud}
     includeTemplates: true
 patches:
-  - target: {kind: Deployment, name: prow-scheduler}   # it uses 40m at rest, and four times that under load
+  - target: {kind: Deployment, name: prow-scheduler}   # uses 40m when idle, and four times that under load
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
         value: 100m
-  - target: {kind: Deployment, name: api-gateway}   # on a busy node its TLS handshakes must not come last
+  - target: {kind: Deployment, name: api-gateway}   # its TLS handshakes need CPU even on a busy node
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu

@@ -1,4 +1,4 @@
-# The schedulers: the gateway comes with its certificate, agents with signed messages to the plain port.
+# The schedulers. The gateway connects with a client certificate, and agents send signed messages to the plain port.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# The servers: each is an agent beside a container engine. Nothing outlives the pod, so a new one is an empty server.
+# The servers. Each pod has an agent and a container engine. Nothing is persistent, so a new pod is an empty server.
 apiVersion: v1
 kind: Service
 metadata:
@@ -34,15 +34,15 @@ spec:
             - {name: AGENT_SECRET, valueFrom: {secretKeyRef: {name: agent-hmac, key: AGENT_SECRET}}}
           envFrom: [{configMapRef: {name: persys-cloud-settings}}]
           volumeMounts: [{name: socket, mountPath: /run/podman}]
-        # It has no checks of its own: the agent is ready only while it answers.
+        # The engine needs no probes, because the agent is only ready while the engine responds.
         - name: engine
           image: holdfast/persys-cloud:1
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/tini, --, engine-start]
           env:
-            - {name: GOMAXPROCS, value: "1"}    # with GOGC as for its helpers, see containers.conf
+            - {name: GOMAXPROCS, value: "1"}    # containers.conf explains this and GOGC
             - {name: GOGC, value: "400"}
-            - {name: TMPDIR, value: /var/tmp}   # that of the image is the agent's
+            - {name: TMPDIR, value: /var/tmp}   # the image's default belongs to the agent
           securityContext: {privileged: true, runAsUser: 0, runAsGroup: 0, runAsNonRoot: false}
           resources:
             requests: {cpu: 10m, memory: 96Mi}
@@ -52,4 +52,4 @@ spec:
             - {name: storage, mountPath: /var/lib/persys-engine}
       volumes:
         - {name: socket, emptyDir: {}}
-        - {name: storage, emptyDir: {}}   # layers cannot lie on those of the engine's own container
+        - {name: storage, emptyDir: {}}   # overlay layers cannot be stored on the container's own overlay

@@ -1,4 +1,4 @@
-"""A stand-in for GitHub: signs one person in as GitHub does, and serves one repository."""
+"""A stub of GitHub, which offers the OAuth sign-in for one user and serves one Git repository."""
 
 import asyncio
 import hmac
@@ -27,14 +27,15 @@ REPOSITORIES = [
 ]
 BRANCHES = {"main": "localhost/persys-web:1", "blue": "localhost/persys-web:2"}  # each with the image of its service
 _COMPOSE = 'services:\n  site:\n    image: {image}\n    ports: ["${{WEB_PORT}}:80"]\n'
-_REMEMBERED = 5000  # calls, codes and tokens: those of a whole run
+_HISTORY_SIZE = 5000  # enough for the requests, codes and tokens of a whole run
 
 
 def make_repository(folder: Path) -> None:
-    """A bare repository that can be cloned from its files."""
+    """Create a bare Git repository with a Compose file on each branch, which can be cloned as static files."""
 
-    def git(*words: str, text: str = "") -> str:
-        command = ["git", f"--git-dir={folder}", "-c", "user.name=Anna", "-c", "user.email=anna@example.org", *words]
+    def git(*args: str, text: str = "") -> str:
+        """Run git in the repository with `text` on stdin, and return its output."""
+        command = ["git", f"--git-dir={folder}", "-c", "user.name=Anna", "-c", "user.email=anna@example.org", *args]
         return subprocess.run(command, input=text, check=True, capture_output=True, text=True).stdout.strip()
 
     git("init", "--bare", "--initial-branch=main")
@@ -46,15 +47,18 @@ def make_repository(folder: Path) -> None:
 
 
 class StandIn:
-    """Its pages. It remembers who has asked for which, so that tests can count."""
+    """The request handlers of the GitHub stub. It records the requests, so that tests can count them."""
 
     def __init__(self, settings: GitHub, repository: Path) -> None:
         self._settings, self._repository = settings, repository
-        self._codes, self._tokens = deque[str](maxlen=_REMEMBERED), deque[str](maxlen=_REMEMBERED)
-        self._calls = deque[tuple[str, str]](maxlen=_REMEMBERED)
+        self._codes, self._tokens = deque[str](maxlen=_HISTORY_SIZE), deque[str](maxlen=_HISTORY_SIZE)
+        self._calls = deque[tuple[str, str]](maxlen=_HISTORY_SIZE)
 
     def routes(self) -> list[Route]:
-        """`way` tells clones apart; one that begins with slow-<milliseconds>- takes so long."""
+        """Return the stub's routes.
+
+        The path segment `{way}` identifies a clone. If it starts with slow-<milliseconds>-, the clone takes that long.
+        """
         return [
             Route("/login/oauth/authorize", self.authorize),
             Route("/login/oauth/access_token", self.exchange, methods=["POST"]),
@@ -66,61 +70,69 @@ class StandIn:
             Route("/_calls", self.calls),
         ]
 
-    def _note(self, request: Request) -> None:
+    def _record_request(self, request: Request) -> None:
+        """Record a request's path and correlation ID."""
         self._calls.append((request.url.path, request.headers.get("x-correlation-id", "")))
 
     async def authorize(self, request: Request) -> Response:
-        """The person agrees, and is sent back with a code."""
-        self._note(request)
-        asked = request.query_params
-        if asked.get("client_id") != self._settings.github_client_id or "redirect_uri" not in asked:
+        """Authorise the application without a prompt, and redirect to its callback with a code."""
+        self._record_request(request)
+        params = request.query_params
+        if params.get("client_id") != self._settings.github_client_id or "redirect_uri" not in params:
             raise HTTPException(404)
-        self._codes.append(code := secrets.token_hex(10))  # as long as GitHub's
-        return RedirectResponse(
-            f"{asked['redirect_uri']}?{urlencode({'code': code, 'state': asked.get('state', '')})}", 302
-        )
+        code = secrets.token_hex(10)  # as long as GitHub's
+        self._codes.append(code)
+        query = urlencode({"code": code, "state": params.get("state", "")})
+        return RedirectResponse(f"{params['redirect_uri']}?{query}", 302)
 
     async def exchange(self, request: Request) -> Response:
-        """A token for a code, once. GitHub tells of mistakes with the status 200."""
-        self._note(request)
-        asked = dict(parse_qsl((await body_of(request)).decode()))
+        """Exchange a single-use code for an access token. Like GitHub, report errors with the status 200."""
+        self._record_request(request)
+        params = dict(parse_qsl((await body_of(request)).decode()))
         secret = self._settings.github_client_secret.get_secret_value()
-        if not hmac.compare_digest(asked.get("client_secret", "").encode(), secret.encode()):
+        if not hmac.compare_digest(params.get("client_secret", "").encode(), secret.encode()):
             return JSONResponse({"error": "incorrect_client_credentials"})
-        if asked.get("code") not in self._codes:
+        if params.get("code") not in self._codes:
             return JSONResponse({"error": "bad_verification_code"})
-        self._codes.remove(asked["code"])
-        self._tokens.append(token := f"gho_{secrets.token_hex(18)}")  # as long as GitHub's
+        self._codes.remove(params["code"])
+        token = f"gho_{secrets.token_hex(18)}"  # as long as GitHub's
+        self._tokens.append(token)
         return JSONResponse({"access_token": token, "token_type": "bearer", "scope": "repo,user"})
 
     async def user(self, request: Request) -> Response:
-        """Whose token it is, or the repositories of that person."""
-        self._note(request)
+        """Return the token's user, or that user's repositories, depending on the path."""
+        self._record_request(request)
         if request.headers.get("authorization", "").removeprefix("Bearer ") not in self._tokens:
             raise Refusal(401, "bad_credentials", "The token is not known.")
         return JSONResponse(REPOSITORIES if request.url.path.endswith("repos") else USER)
 
     async def file(self, request: Request) -> Response:
-        """One file of the repository. Each clone asks for the list of branches once, and first."""
-        name, way = request.path_params["file"], request.path_params.get("way", "").split("-")
+        """Serve a file of the Git repository. Each clone requests info/refs first and once, so record and
+        delay that.
+        """
+        name, marker_parts = request.path_params["file"], request.path_params.get("way", "").split("-")
         if name == "info/refs":
-            self._note(request)
-            if way[0] == "slow" and way[1:] and way[1].isdecimal():
-                await asyncio.sleep(int(way[1]) / 1000)  # seconds
+            self._record_request(request)
+            if marker_parts[0] == "slow" and marker_parts[1:] and marker_parts[1].isdecimal():
+                await asyncio.sleep(int(marker_parts[1]) / 1000)  # seconds
         file = (self._repository / name).resolve()
         if not (file.is_relative_to(self._repository) and file.is_file()):
             raise HTTPException(404)
         return FileResponse(file, media_type="text/plain")
 
     async def canary(self, request: Request) -> Response:
-        """Nobody has a reason to ask for this."""
-        self._note(request)
+        """Record a request to a canary URL, which tests use to detect injected commands."""
+        self._record_request(request)
         return JSONResponse({})
 
     async def calls(self, request: Request) -> Response:
-        """The paths of all calls that have the text `about` in their path or in their correlation id."""
+        """List the paths of the recorded requests whose path or correlation ID contains the query parameter
+        `about`.
+        """
         about = request.query_params.get("about", "")
-        return JSONResponse({"calls": [path for path, purpose in self._calls if about in path or about in purpose]})
+        return JSONResponse(
+            {"calls": [path for path, correlation_id in self._calls if about in path or about in correlation_id]}
+        )
 
 
 def main() -> None:
@@ -128,9 +140,10 @@ def main() -> None:
     settings = GitHub.load()
     service = Service(settings)
     with tempfile.TemporaryDirectory() as folder:
-        make_repository(repository := Path(folder).resolve())
-        pages = application(StandIn(settings, repository).routes())
-        service.run((service.wrap(pages), settings.port), host=settings.listen_address)
+        repository = Path(folder).resolve()
+        make_repository(repository)
+        app = application(StandIn(settings, repository).routes())
+        service.run((service.wrap(app), settings.port), host=settings.listen_address)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""What customers may order, as the scheduler checks it and the agent carries it out."""
+"""The models of orders and commands, which the scheduler validates and the agent executes."""
 
 import re
 from collections.abc import Mapping
@@ -8,14 +8,15 @@ import yaml
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError
 from pydantic.alias_generators import to_camel
 
-HOST_PORTS = range(20000, 30000)  # below are those of the server's own programs, above those of its connections
+HOST_PORTS = range(20000, 30000)  # lower ports belong to the server's own programs, and higher ones are ephemeral
 CONTAINER: Final = "docker-container"
 COMPOSE, REPOSITORY = "docker-compose", "git-compose"
-_VARIABLES_BYTES = 32 * 1024
+_MAX_VARIABLES_BYTES = 32 * 1024
 _HIGHEST_PORT = 65535
 
 
-def _published(text: str) -> str:
+def _validate_port_mapping(text: str) -> str:
+    """Return a "host:container" port mapping unchanged, or raise ValueError if it is malformed or out of range."""
     host, _, inner = text.partition(":")
     if not (host.isdecimal() and inner.isdecimal() and int(host) in HOST_PORTS and 0 < int(inner) <= _HIGHEST_PORT):
         raise ValueError(
@@ -24,38 +25,42 @@ def _published(text: str) -> str:
     return text
 
 
-def _named(text: str) -> str:
+def _validate_volume(text: str) -> str:
+    """Return a "name:/path" volume unchanged, or raise ValueError. Host paths are not allowed."""
     if not re.fullmatch(r"[a-z0-9][a-z0-9_-]{0,31}:(/[\w.-]+)+", text, re.ASCII):
         raise ValueError("a name is needed, a colon, and a folder; those of the server cannot be ordered")
     return text
 
 
-def _short(variables: dict[str, str]) -> dict[str, str]:
-    if sum(len(name) + len(value.encode()) for name, value in variables.items()) > _VARIABLES_BYTES:
-        raise ValueError(f"they may have {_VARIABLES_BYTES} bytes at most")
+def _validate_variables_size(variables: dict[str, str]) -> dict[str, str]:
+    """Return the environment variables unchanged, or raise ValueError if their total size is too large."""
+    if sum(len(name) + len(value.encode()) for name, value in variables.items()) > _MAX_VARIABLES_BYTES:
+        raise ValueError(f"they may have {_MAX_VARIABLES_BYTES} bytes at most")
     return variables
 
 
-# Lengths are those that names in DNS, labels and files have, or that nobody needs more of.
+# The length limits are those of DNS names, labels and file names, or else generous.
 Id = Annotated[str, Field(pattern=r"^[a-z0-9]([a-z0-9-]{0,46}[a-z0-9])?$")]
 Image = Annotated[str, Field(pattern=r"^[a-z0-9][a-zA-Z0-9._/:@-]{0,254}$")]
 Branch = Annotated[str, Field(pattern=r"^[A-Za-z0-9._/][A-Za-z0-9._/-]{0,99}$")]
 Address = Annotated[str, Field(pattern=r"^https?://[!-~]{1,500}$")]
-Port = Annotated[str, AfterValidator(_published)]
-Volume = Annotated[str, AfterValidator(_named)]
+Port = Annotated[str, AfterValidator(_validate_port_mapping)]
+Volume = Annotated[str, AfterValidator(_validate_volume)]
 Variables = Annotated[
-    dict[Annotated[str, Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$")], str], Field(max_length=100), AfterValidator(_short)
+    dict[Annotated[str, Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$")], str],
+    Field(max_length=100),
+    AfterValidator(_validate_variables_size),
 ]
 
 
 class Shape(BaseModel):
-    """Fields are written in camel case, and unknown ones are refused."""
+    """The base of the API's models: field names are in camel case, and unknown fields are rejected."""
 
     model_config = ConfigDict(alias_generator=to_camel, populate_by_name=True, serialize_by_alias=True, extra="forbid")
 
 
 class Resources(BaseModel):
-    """Cores and megabytes: set aside on the server, and the limits of a single container."""
+    """CPU cores and megabytes of memory. They are reserved on the server, and limit a single-container workload."""
 
     model_config = ConfigDict(extra="forbid")
     cpu_usage: float = Field(default=0.05, ge=0.01, le=1024)  # the kernel gives no smaller share; no server has more
@@ -63,7 +68,7 @@ class Resources(BaseModel):
 
 
 class Order(Shape):
-    """One workload as it is ordered."""
+    """A customer's request to run a workload."""
 
     id: Id
     name: str = Field(pattern=r"^[^\x00-\x1f\x7f]{1,63}$")
@@ -82,7 +87,7 @@ class Order(Shape):
     restart_policy: Literal["always", "no"] = "always"
 
     def mistakes(self) -> dict[str, str]:
-        """Field -> why it does not fit the others."""
+        """Check the fields that depend on the workload's type, and return an error message for each invalid field."""
         if self.type == CONTAINER:
             return {} if self.image else {"image": "A single container needs one"}
         if self.type == REPOSITORY:
@@ -98,12 +103,12 @@ class Order(Shape):
 
     @property
     def host_ports(self) -> set[str]:
-        """The ports of the server that it takes."""
+        """The host ports that the workload publishes."""
         return {port.partition(":")[0] for port in self.ports}
 
 
 class Program(Shape):
-    """One container: a service of a compose file, or a whole workload."""
+    """The specification of one container: a Compose service, or a single-container workload."""
 
     image: Image
     command: list[str] = []
@@ -113,37 +118,43 @@ class Program(Shape):
 
 
 class _ComposeFile(Shape):
+    """The subset of the Compose format that the platform supports."""
+
     version: str = ""
     services: dict[Annotated[str, Field(pattern=r"^[a-z0-9-]{1,30}$")], Program] = Field(min_length=1, max_length=20)
     volumes: dict[str, None] = {}
 
 
 def services_of(text: str, variables: Mapping[str, str]) -> dict[str, Program]:
-    """The services of a compose file, with the order's variables in the place of ${NAME}.
+    """Parse a Compose file, replace each ${NAME} with the order's variable, and return the services by name.
 
-    Raises ValueError for whatever a single container could not have either, such as `privileged`.
+    Raise ValueError if it is invalid, or uses a setting that a single container cannot have, such as `privileged`.
     """
 
-    def filled(part: object) -> object:
-        if isinstance(part, dict):
-            return {name: filled(one) for name, one in part.items()}
-        if isinstance(part, list):  # a port whose variable has no value is not published
-            return [one for one in map(filled, part) if not re.fullmatch(r":\d+", str(one))]
-        return re.sub(r"\$\{(\w+)\}", lambda name: variables.get(name[1], ""), part) if isinstance(part, str) else part
+    def substitute(node: object) -> object:
+        """Return a copy of a parsed YAML value with the variables filled in."""
+        if isinstance(node, dict):
+            return {key: substitute(value) for key, value in node.items()}
+        if isinstance(node, list):  # a port whose variable has no value is not published
+            return [item for item in map(substitute, node) if not re.fullmatch(r":\d+", str(item))]
+        if isinstance(node, str):
+            return re.sub(r"\$\{(\w+)\}", lambda match: variables.get(match[1], ""), node)
+        return node
 
     try:
-        if any(isinstance(one, yaml.AliasEvent) for one in yaml.parse(text)):  # a few of them fill any memory
+        if any(isinstance(event, yaml.AliasEvent) for event in yaml.parse(text)):  # nested aliases can exhaust memory
             raise ValueError("Aliases are not allowed in it")
-        return _ComposeFile.model_validate(filled(yaml.safe_load(text))).services
+        return _ComposeFile.model_validate(substitute(yaml.safe_load(text))).services
     except (yaml.YAMLError, RecursionError):
         raise ValueError("It cannot be read") from None
     except ValidationError as error:
         first = error.errors()[0]
-        raise ValueError(f"{first['msg']}: {' '.join(map(str, first['loc']))}") from None
+        location = " ".join(map(str, first["loc"]))
+        raise ValueError(f"{first['msg']}: {location}") from None
 
 
 class Command(Shape):
-    """What a scheduler tells an agent to run; the address at which it arrives says which of the fields count."""
+    """A scheduler's command to an agent to run a workload. The request's path determines which fields are used."""
 
     workload_id: Id
     spec_hash: str = ""

@@ -1,4 +1,4 @@
-"""The closed list of deliberate defects; sabotages/catalogue.yaml says what each of them breaks."""
+"""The deliberate defects that the setting SABOTAGE can switch on. sabotages/catalogue.yaml describes each."""
 
 WORDS = frozenset(
     {

@@ -1,4 +1,4 @@
-"""What the cloud's programs are told. manifests/settings.yaml says what each value means; times are seconds."""
+"""The settings of the cloud's programs. manifests/settings.yaml explains the values. Durations are in seconds."""
 
 from pathlib import Path
 from typing import ClassVar, Literal
@@ -12,11 +12,11 @@ ClientCertificate = Literal["required", "optional"]
 
 
 class Cloud(Settings):
-    """What all programs are told, whether they need a value or not: the ConfigMap persys-cloud-settings."""
+    """The settings from the ConfigMap persys-cloud-settings, which every program receives in full."""
 
     words: ClassVar[frozenset[str]] = WORDS
 
-    listen_address: str = "0.0.0.0"  # noqa: S104, a pod is asked from outside
+    listen_address: str = "0.0.0.0"  # noqa: S104, requests come from outside the pod
     certificates: Path = Path("/etc/persys")  # with ca.crt, tls.crt and tls.key
 
     domain: str
@@ -76,12 +76,12 @@ class Cloud(Settings):
 
     @property
     def names(self) -> str:
-        """Where the DNS server looks for the names of the domain in the database."""
+        """The etcd key prefix under which the DNS server looks up the domain's names."""
         return "/".join(["/skydns", *reversed(self.domain.split("."))])
 
 
 class Gateway(Cloud):
-    """Of the gateway alone."""
+    """The gateway's settings."""
 
     service_name: str = "api-gateway"
     port: int = 8585
@@ -91,14 +91,14 @@ class Gateway(Cloud):
 
 
 class Signing(Cloud):
-    """Of those who sign their messages, and are called at their own address."""
+    """The settings shared by schedulers and agents, which sign their messages and are called at their pod's IP."""
 
     pod_ip: str
     agent_secret: SecretStr
 
 
 class Scheduler(Signing):
-    """Of the scheduler alone."""
+    """The scheduler's settings."""
 
     service_name: str = "prow-scheduler"
     port: int = 8084
@@ -106,7 +106,7 @@ class Scheduler(Signing):
 
 
 class Agent(Signing):
-    """Of the agent alone."""
+    """The agent's settings."""
 
     service_name: str = "persys-agent"
     port: int = 8080
@@ -114,7 +114,7 @@ class Agent(Signing):
 
 
 class GitHub(Cloud):
-    """Of the stand-in for GitHub alone."""
+    """The GitHub stub's settings."""
 
     service_name: str = "github-stub"
     port: int = 8090

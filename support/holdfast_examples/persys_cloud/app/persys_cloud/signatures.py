@@ -1,4 +1,4 @@
-"""Messages between schedulers and agents: signed with the shared key, for one addressee, once and for a moment."""
+"""HMAC signatures on messages between schedulers and agents. Each is valid once, briefly, and for one recipient."""
 
 import base64
 import hashlib
@@ -21,10 +21,15 @@ from starlette.requests import Request
 from persys_cloud.settings import Signing
 from persys_cloud.web import target_of
 
-SCHEDULERS = "prow-scheduler"  # the addressee of what agents send, whichever instance gets it
+SCHEDULERS = "prow-scheduler"  # the recipient in the agents' signatures, whichever scheduler pod gets them
 REFUSED = Counter("auth_refused_total", "Requests whose sender was not believed", ["code"])
-_FORMS = {"sender": r"[\w.-]{1,253}", "timestamp": r"\d{1,16}", "nonce": "[0-9a-f]{32}", "signature": "v1=[0-9a-f]{64}"}
-_WHY = {
+_HEADER_PATTERNS = {
+    "sender": r"[\w.-]{1,253}",
+    "timestamp": r"\d{1,16}",
+    "nonce": "[0-9a-f]{32}",
+    "signature": "v1=[0-9a-f]{64}",
+}
+_ERROR_MESSAGES = {
     "auth_missing": "The message is not signed.",
     "auth_stale": "The message was not signed just now.",
     "auth_signature": "The signature is not that of this message.",
@@ -34,15 +39,15 @@ _WHY = {
 
 
 def refusal(code: str) -> Refusal:
-    """What a message is answered that is not believed; it is counted and logged."""
+    """Count and log a message that failed authentication, and return the HTTP error to raise."""
     REFUSED.labels(code).inc()
     log.event("auth_refused", "a message was not believed", logging.WARNING, code=code)
-    return Refusal(401, code, _WHY[code])
+    return Refusal(401, code, _ERROR_MESSAGES[code])
 
 
 @dataclass(frozen=True)
 class Stamp:
-    """What the headers of a message say; `timestamp` in milliseconds."""
+    """The signature headers of a message. `timestamp` is in milliseconds."""
 
     sender: str
     timestamp: str
@@ -51,44 +56,48 @@ class Stamp:
 
 
 def signature(key: bytes, method: str, target: str, addressee: str, stamp: Stamp, body: bytes) -> str:
-    """As the header has it."""
+    """Compute the x-persys-signature header of a request."""
     parts = (method, target, addressee, stamp.sender, stamp.timestamp, stamp.nonce, hashlib.sha256(body).hexdigest())
     return "v1=" + hmac.new(key, "\n".join(("PERSYS-HMAC-SHA256-V1", *parts)).encode(), "sha256").hexdigest()
 
 
 class Signatures:
-    """Signs what one program sends, and checks what it gets."""
+    """Signs a program's outgoing messages, and verifies its incoming ones."""
 
     def __init__(self, settings: Signing, addressee: str) -> None:
         self._settings, self._addressee = settings, addressee
         self._key = base64.b64decode(settings.agent_secret.get_secret_value())
-        self._started = time.time()  # what came before has been forgotten
+        self._started = time.time()  # older messages are rejected, because their nonces have been forgotten
 
-    async def send(self, client: httpx.AsyncClient, to: str, method: str, url: str, told: Any = None) -> httpx.Response:
-        """One signed message. Raises what httpx raises."""
-        body = b"" if told is None else json.dumps(told).encode()
+    async def send(
+        self, client: httpx.AsyncClient, recipient: str, method: str, url: str, payload: Any = None
+    ) -> httpx.Response:
+        """Sign a JSON request for a recipient and send it. Errors from httpx are not caught."""
+        body = b"" if payload is None else json.dumps(payload).encode()
         message = client.build_request(method, url, content=body, headers={"content-type": "application/json"})
         stamp = Stamp(self._settings.pod_name, str(int(time.time() * 1000)), secrets.token_hex(16))  # 32 digits
-        signed = signature(self._key, method, message.url.raw_path.decode(), to, stamp, body)
+        signed = signature(self._key, method, message.url.raw_path.decode(), recipient, stamp, body)
         headers = vars(stamp) | {"signature": signed}
         message.headers.update({f"x-persys-{name}": value for name, value in headers.items()})
         return await client.send(message)
 
-    def check(self, request: Request, body: bytes, also: Iterable[tuple[str, str]] = ()) -> Stamp:
-        """Raises Refusal unless it is fresh and signed for this method and target, or for one of `also`.
+    def check(self, request: Request, body: bytes, other_routes: Iterable[tuple[str, str]] = ()) -> Stamp:
+        """Verify a request's signature and age, and return its signature headers. Raise `Refusal` if they are invalid.
 
-        Whether it has come before is for the caller to know.
+        A signature for a (method, target) pair in `other_routes` is accepted too. The caller must check for replays.
         """
-        told = {name: request.headers.get(f"x-persys-{name}", "") for name in _FORMS}
-        if not all(re.fullmatch(form, told[name], re.ASCII) for name, form in _FORMS.items()):
+        headers = {name: request.headers.get(f"x-persys-{name}", "") for name in _HEADER_PATTERNS}
+        if not all(re.fullmatch(pattern, headers[name], re.ASCII) for name, pattern in _HEADER_PATTERNS.items()):
             raise refusal("auth_missing")
-        stamp = Stamp(**told)
+        stamp = Stamp(**headers)
         signed_at = int(stamp.timestamp) / 1000  # seconds
         stale = abs(time.time() - signed_at) > self._settings.agent_hmac_window_s or signed_at < self._started
         if stale and self._settings.replay_check:
             raise refusal("auth_stale")
-        meant = [(request.method, target_of(request)), *also]
-        right = (signature(self._key, method, target, self._addressee, stamp, body) for method, target in meant)
-        if not any(hmac.compare_digest(one, stamp.signature) for one in right):
+        routes = [(request.method, target_of(request)), *other_routes]
+        valid_signatures = (
+            signature(self._key, method, target, self._addressee, stamp, body) for method, target in routes
+        )
+        if not any(hmac.compare_digest(expected, stamp.signature) for expected in valid_signatures):
             raise refusal("auth_signature")
         return stamp

@@ -19,7 +19,7 @@ ABSENT = 0  # the revision of a key that is not there
 
 
 class Away(Refusal):
-    """The database did not answer. Customers are told whether something may have been stored all the same."""
+    """The database did not respond. With `uncertain`, the customer is told that the write may have succeeded."""
 
     def __init__(self, uncertain: bool = False) -> None:
         if uncertain:
@@ -30,91 +30,108 @@ class Away(Refusal):
 
 @dataclass(frozen=True)
 class Entry:
-    """What a key holds, the revision of its last change, and whether it ends with a lease."""
+    """A key's value, the revision of its last change, and whether it is attached to a lease."""
 
     value: str
     revision: int
     leased: bool
 
 
-def _coded(text: str) -> str:
+def _to_base64(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def _text(coded: str) -> str:
-    return base64.b64decode(coded).decode()
+def _from_base64(encoded: str) -> str:
+    return base64.b64decode(encoded).decode()
 
 
-def _range(key: str) -> dict[str, str]:
-    """One key, or all that begin with it where it ends with a slash: 0 is the character after that."""
-    return {"key": _coded(key)} | ({"range_end": _coded(f"{key[:-1]}0")} if key.endswith("/") else {})
+def _key_range(key: str) -> dict[str, str]:
+    """Return the etcd range for a key, or for all keys below it if it ends with a slash."""
+    key_range = {"key": _to_base64(key)}
+    if key.endswith("/"):
+        key_range["range_end"] = _to_base64(f"{key[:-1]}0")  # "0" is the character after "/"
+    return key_range
 
 
 class Store:
-    """Every call raises Away when the database does not answer."""
+    """An etcd client. Methods raise `Away` if the database does not respond."""
 
     def __init__(self, settings: Cloud) -> None:
         self._client = calls.client(
             f"http://{settings.etcd_endpoints}/v3", settings.store_timeout_s, transport=KeptConnections()
         )
-        self.mode = "starting"  # until the first answer; then normal, or degraded
-        self.since = time.time()  # of the mode
+        self.mode = "starting"  # until the first response; then "normal" or "degraded"
+        self.since = time.time()  # when the mode last changed
 
     async def read(self, *keys: str) -> list[dict[str, Entry]]:
-        """What is at or below each key at one and the same moment, by the last part of its name."""
-        told = await self._ask("/kv/txn", {"success": [{"request_range": _range(key)} for key in keys]})
-        return [
-            {
-                _text(one["key"]).rpartition("/")[2]: Entry(
-                    _text(one.get("value", "")), int(one["mod_revision"]), "lease" in one
-                )
-                for one in found["response_range"].get("kvs", ())
-            }
-            for found in told["responses"]
-        ]
+        """Read several keys or prefixes in one transaction. For each, return its entries by their last path
+        segment.
+        """
+        result = await self._request("/kv/txn", {"success": [{"request_range": _key_range(key)} for key in keys]})
+        ranges = []
+        for response in result["responses"]:
+            entries = {}
+            for item in response["response_range"].get("kvs", ()):
+                name = _from_base64(item["key"]).rpartition("/")[2]
+                entries[name] = Entry(_from_base64(item.get("value", "")), int(item["mod_revision"]), "lease" in item)
+            ranges.append(entries)
+        return ranges
 
     async def get(self, key: str) -> Entry | None:
-        """What one key holds."""
-        (found,) = await self.read(key)
-        return next(iter(found.values()), None)
+        """Return a key's entry, or None if it does not exist."""
+        (entries,) = await self.read(key)
+        return next(iter(entries.values()), None)
 
     async def write(
         self,
         puts: Mapping[str, str],
         deletes: Iterable[str] = (),
         *,
-        at: Mapping[str, int] | None = None,
+        if_revisions: Mapping[str, int] | None = None,
         lease: str = "0",
     ) -> int:
-        """All changes or none: only while the keys of `at` have these revisions. The new revision, 0 for none."""
-        conditions = [{"key": _coded(key), "target": "MOD", "mod_revision": one} for key, one in (at or {}).items()]
-        changes: list[Any] = [{"request_delete_range": _range(key)} for key in deletes]
-        changes += [{"request_put": {**_range(key), "value": _coded(one), "lease": lease}} for key, one in puts.items()]
-        told = await self._ask("/kv/txn", {"compare": conditions, "success": changes}, writes=True)
-        return int(told["header"]["revision"]) if told.get("succeeded") else 0
+        """Apply puts and deletes atomically, provided that the keys in `if_revisions` still have those revisions.
+
+        Return the new revision, or 0 if a condition failed.
+        """
+        conditions = [
+            {"key": _to_base64(key), "target": "MOD", "mod_revision": revision}
+            for key, revision in (if_revisions or {}).items()
+        ]
+        changes: list[Any] = [{"request_delete_range": _key_range(key)} for key in deletes]
+        changes += [
+            {"request_put": {**_key_range(key), "value": _to_base64(value), "lease": lease}}
+            for key, value in puts.items()
+        ]
+        result = await self._request("/kv/txn", {"compare": conditions, "success": changes}, writes=True)
+        return int(result["header"]["revision"]) if result.get("succeeded") else 0
 
     async def lease(self, seconds: int) -> str:
-        """A new lease: keys that are written with it go when it is not renewed for so long."""
-        return str((await self._ask("/lease/grant", {"TTL": seconds}))["ID"])
+        """Create a lease and return its id. Its keys are deleted if it is not renewed within `seconds`."""
+        return str((await self._request("/lease/grant", {"TTL": seconds}))["ID"])
 
     async def renew(self, lease: str) -> bool:
-        """Whether the lease was still there."""
-        told = await self._ask("/lease/keepalive", {"ID": lease})
-        if "result" not in told:  # the answer is a stream, which tells of errors after its status
+        """Renew a lease, and return False if it has already expired."""
+        result = await self._request("/lease/keepalive", {"ID": lease})
+        if "result" not in result:  # the response is a stream, which reports errors in its body
             raise Away
-        return "TTL" in told["result"]
+        return "TTL" in result["result"]
 
-    async def _ask(self, path: str, body: Any, writes: bool = False) -> Any:
+    async def _request(self, path: str, body: Any, writes: bool = False) -> Any:
+        """POST to etcd, update the connection's mode, and return the JSON response. `writes` marks a
+        mutating request.
+        """
         try:
-            answer = (await self._client.post(path, json=body)).raise_for_status()
+            response = (await self._client.post(path, json=body)).raise_for_status()
         except httpx.HTTPError as error:
-            self._enter("starting" if self.mode == "starting" else "degraded")
+            self._set_mode("starting" if self.mode == "starting" else "degraded")
             unsent = isinstance(error, httpx.ConnectError | httpx.ConnectTimeout | httpx.PoolTimeout)
             raise Away(uncertain=writes and not unsent) from error
-        self._enter("normal")
-        return json.JSONDecoder().raw_decode(answer.text)[0]  # of a stream the first piece
+        self._set_mode("normal")
+        return json.JSONDecoder().raw_decode(response.text)[0]  # only the first object, if it is a stream
 
-    def _enter(self, mode: str) -> None:
+    def _set_mode(self, mode: str) -> None:
+        """Set the connection's mode ("starting", "normal" or "degraded"), and log it if it has changed."""
         if mode != self.mode:
             self.mode, self.since = mode, time.time()
             log.event("mode_changed", f"the mode is {mode}", logging.INFO if mode == "normal" else logging.WARNING)

@@ -1,8 +1,9 @@
-"""Mutual TLS: who is at the other end, and why somebody was not let in."""
+"""Mutual TLS: identifies the client of each request, and logs why handshakes are rejected."""
 
 import asyncio
 import logging
 import ssl
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -14,38 +15,47 @@ from uvicorn.protocols.http.h11_impl import H11Protocol
 from persys_cloud.settings import ClientCertificate
 
 REFUSED = Counter("tls_refused_total", "Connections that were not let in", ["reason"])
-# What OpenSSL says of a certificate (X509_V_ERR_...), and of a connection without one -> the reason.
-_OF_CERTIFICATE = {10: "expired", 18: "self_signed", 19: "unknown_authority", 20: "unknown_authority", 26: "wrong_use"}
-_OF_CONNECTION = {"PEER_DID_NOT_RETURN_A_CERTIFICATE": "no_certificate", "HTTP_REQUEST": "not_encrypted"}
+# Rejection reasons, by OpenSSL's certificate error (X509_V_ERR_...) and by its error for connections without one.
+_CERTIFICATE_ERRORS = {
+    10: "expired",
+    18: "self_signed",
+    19: "unknown_authority",
+    20: "unknown_authority",
+    26: "wrong_use",
+}
+_CONNECTION_ERRORS = {"PEER_DID_NOT_RETURN_A_CERTIFICATE": "no_certificate", "HTTP_REQUEST": "not_encrypted"}
 
 
-class _Telling(ssl.SSLObject):
-    """A refused client gets no answer, so the reason is known nowhere else."""
+class _LoggingSSLObject(ssl.SSLObject):
+    """Counts and logs failed handshakes. A rejected client gets no response, so the reason appears nowhere else."""
 
     def do_handshake(self) -> None:
+        """Continue the TLS handshake, and record the reason if it fails."""
         try:
             super().do_handshake()
         except (ssl.SSLWantReadError, ssl.SSLWantWriteError, ssl.SSLEOFError):
             raise
         except ssl.SSLError as error:
             code = error.verify_code if isinstance(error, ssl.SSLCertVerificationError) else 0
-            reason = _OF_CERTIFICATE.get(code) or _OF_CONNECTION.get(error.reason, "other")
+            reason = _CERTIFICATE_ERRORS.get(code) or _CONNECTION_ERRORS.get(error.reason, "other")
             REFUSED.labels(reason).inc()
             log.event("tls_refused", "a connection was not let in", logging.WARNING, reason=reason)
             raise
 
 
-class _Knowing(H11Protocol):
-    """Gives each request the name in the certificate of its connection."""
+class _PeerNameProtocol(H11Protocol):
+    """An HTTP protocol that adds the client certificate's common name to each request's state."""
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
+        """Store the common name of the new connection's client certificate as `peer`."""
         subject = (transport.get_extra_info("peercert") or {}).get("subject", ())
-        name = dict(field for part in subject for field in part).get("commonName", "")
+        name = dict(chain.from_iterable(subject)).get("commonName", "")
         self.app_state = {**self.app_state, "peer": name}
         super().connection_made(transport)
 
 
-def _with_own_certificate(side: ssl._SSLMethod, folder: Path) -> ssl.SSLContext:
+def _create_context(side: ssl._SSLMethod, folder: Path) -> ssl.SSLContext:
+    """Create a TLS context with the certificate, key and trusted CA in `folder`."""
     context = ssl.SSLContext(side)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     context.load_verify_locations(folder / "ca.crt")
@@ -54,22 +64,22 @@ def _with_own_certificate(side: ssl._SSLMethod, folder: Path) -> ssl.SSLContext:
 
 
 def serving(folder: Path, client_certificate: ClientCertificate) -> dict[str, Any]:
-    """uvicorn's options for a port that is open to the holders of the platform's certificates."""
-    context = _with_own_certificate(ssl.PROTOCOL_TLS_SERVER, folder)
+    """Return uvicorn's options for a mutual TLS port that trusts the platform's CA."""
+    context = _create_context(ssl.PROTOCOL_TLS_SERVER, folder)
     context.verify_mode = ssl.CERT_REQUIRED if client_certificate == "required" else ssl.CERT_OPTIONAL
-    context.sslobject_class = _Telling
+    context.sslobject_class = _LoggingSSLObject
     context.num_tickets = 0  # no caller resumes a session, and tickets are a quarter of a handshake's cost
-    return {"ssl_context_factory": lambda *_: context, "http": _Knowing}
+    return {"ssl_context_factory": lambda *_: context, "http": _PeerNameProtocol}
 
 
 def calling(folder: Path, verify: bool) -> ssl.SSLContext:
-    """For calls to such a port."""
-    context = _with_own_certificate(ssl.PROTOCOL_TLS_CLIENT, folder)
+    """Return a TLS client context that presents the certificate in `folder`, and optionally verifies the server."""
+    context = _create_context(ssl.PROTOCOL_TLS_CLIENT, folder)
     if not verify:
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return context
 
 
 def peer_of(request: Request) -> str:
-    """The name in the caller's certificate; empty without one."""
+    """Return the common name in the caller's certificate, or "" if it has none."""
     return str(request.scope["state"]["peer"])

@@ -1,4 +1,4 @@
-"""What the cloud's programs share beyond the common package: bounded bodies, and kept connections."""
+"""HTTP helpers for the cloud's programs: size-limited request bodies, and a keep-alive connection pool."""
 
 import ssl
 import time
@@ -8,44 +8,57 @@ from ref_common.errors import Refusal
 from starlette.requests import ClientDisconnect, Request
 
 LONGEST_BODY = 256 * 1024  # bytes
-_KEPT_S = 3.0  # the other side closes an idle connection after 5 s: no request must meet that moment
+_MAX_IDLE_S = 3.0  # servers close an idle connection after 5 s, and no request should race with that
 
 
 class KeptConnections(httpx.AsyncBaseTransport):
-    """Gives each call the newest idle connection to its server, or a new one; answers are read whole.
+    """A connection pool that reuses the most recently idle connection to a server, and reads responses in full.
 
-    httpx's own pool looks at every connection for each call, and beyond its limit closes all that fall idle. After one
-    burst each call then costs a handshake, which makes the next burst.
+    httpx's own pool scans every connection for each request, and closes idle ones above its limit. After one burst,
+    each request then costs a handshake, which causes the next burst.
     """
 
     def __init__(self, tls: ssl.SSLContext | None = None) -> None:
-        self._tls = tls or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # which trusts nobody
-        self._idle: list[tuple[float, bytes, httpx.AsyncHTTPTransport]] = []  # since when, to whom; the oldest first
+        self._tls = tls or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # the default trusts no CA
+        # (idle since, server, connection), oldest first
+        self._idle: list[tuple[float, bytes, httpx.AsyncHTTPTransport]] = []
+
+    def _take_connection(self, server: bytes) -> httpx.AsyncHTTPTransport:
+        """Remove and return the newest idle connection to a server, or create a new one."""
+        for index in reversed(range(len(self._idle))):
+            _, idle_server, connection = self._idle[index]
+            if idle_server == server:
+                del self._idle[index]
+                return connection
+        return httpx.AsyncHTTPTransport(verify=self._tls, trust_env=False)
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        """One that has failed is closed by httpx, and forgotten."""
-        while self._idle and time.monotonic() - self._idle[0][0] > _KEPT_S:
-            await self._idle.pop(0)[2].aclose()
+        """Send a request on a pooled connection. httpx closes a connection that fails, and it leaves the pool."""
+        while self._idle and time.monotonic() - self._idle[0][0] > _MAX_IDLE_S:
+            _, _, expired = self._idle.pop(0)
+            await expired.aclose()
         server = request.url.netloc
-        at = next((at for at in reversed(range(len(self._idle))) if self._idle[at][1] == server), None)
-        line = httpx.AsyncHTTPTransport(verify=self._tls, trust_env=False) if at is None else self._idle.pop(at)[2]
-        answer = await line.handle_async_request(request)
+        connection = self._take_connection(server)
+        response = await connection.handle_async_request(request)
         try:
-            body = b"".join([piece async for piece in answer.aiter_raw()])
+            body = b"".join([chunk async for chunk in response.aiter_raw()])
         finally:
-            await answer.aclose()
-        self._idle.append((time.monotonic(), server, line))
-        return httpx.Response(answer.status_code, headers=answer.headers, stream=httpx.ByteStream(body))
+            await response.aclose()
+        self._idle.append((time.monotonic(), server, connection))
+        return httpx.Response(response.status_code, headers=response.headers, stream=httpx.ByteStream(body))
 
 
 async def body_of(request: Request) -> bytes:
-    """The request's body. Raises Refusal 413; what is too much is read to its end, so that the answer arrives."""
+    """Return a request's body, or raise a 413 `Refusal` if it is too large.
+
+    An oversized body is still read to its end, so that the client receives the error.
+    """
     body = b""
     try:
-        async for piece in request.stream():
-            body = (body + piece)[: LONGEST_BODY + 1]
-    except ClientDisconnect as gone:
-        raise Refusal(400, "incomplete_request", "The request has not arrived whole.") from gone
+        async for chunk in request.stream():
+            body = (body + chunk)[: LONGEST_BODY + 1]
+    except ClientDisconnect as error:
+        raise Refusal(400, "incomplete_request", "The request has not arrived whole.") from error
     if len(body) > LONGEST_BODY:
         fields = [{"field": "body", "reason": f"It may have {LONGEST_BODY} bytes at most"}]
         raise Refusal(413, "too_large", "The request is too long.", fields=fields)
@@ -53,6 +66,6 @@ async def body_of(request: Request) -> bytes:
 
 
 def target_of(request: Request) -> str:
-    """Path and query as they were sent."""
+    """Return a request's path and query string exactly as they were sent."""
     path, query = request.scope["raw_path"].decode(), request.scope["query_string"].decode()
     return f"{path}?{query}" if query else str(path)

@@ -1,4 +1,4 @@
-# Two services that show their variables. Without a value for its port a service publishes none.
+# Two services that show their environment variables. A service publishes no port if its port variable is unset.
 services:
   web:
     image: localhost/persys-web:1

@@ -1,4 +1,4 @@
-"""Starts the agent, which tells the schedulers of its server for as long as its engine works."""
+"""Starts the agent, which registers its server and sends heartbeats as long as its container engine responds."""
 
 import logging
 import time
@@ -17,45 +17,50 @@ from persys_cloud.settings import Agent
 from persys_cloud.signatures import SCHEDULERS, Signatures
 from persys_cloud.web import KeptConnections
 
-_CALL_S = 1.0  # for a heartbeat: the next one may reach another scheduler
-_LOOK_S = 0.5  # between two looks whether one is due; after a failure it is due at once
+_HEARTBEAT_TIMEOUT_S = 1.0  # short, because the next heartbeat may reach another scheduler
+_POLL_S = 0.5  # between checks whether a heartbeat is due; after a failure, one is due immediately
 
 
 class Membership:
-    """The server as the schedulers know it."""
+    """Keeps this server registered with the schedulers."""
 
-    def __init__(self, settings: Agent, engine: Engine, signed: Signatures) -> None:
-        self._settings, self._engine, self._signed = settings, engine, signed
-        self._client = calls.client(settings.central_url, _CALL_S, transport=KeptConnections())
-        self._known = self._ever_known = False
-        self._due = 0.0  # on the monotonic clock
+    def __init__(self, settings: Agent, engine: Engine, signer: Signatures) -> None:
+        self._settings, self._engine, self._signer = settings, engine, signer
+        self._client = calls.client(settings.central_url, _HEARTBEAT_TIMEOUT_S, transport=KeptConnections())
+        self._registered = self._ever_registered = False
+        self._next_heartbeat_at = 0.0  # on the monotonic clock
 
     async def ready(self) -> str:
-        """Why the agent cannot work; schedulers that go away later are no reason."""
+        """Return why the agent is not ready, or "" if it is. Once registered, it stays ready without the
+        schedulers.
+        """
         if not await self._engine.answers():
             return "the container engine does not answer"
-        return "" if self._ever_known else "no scheduler has registered this server yet"
+        return "" if self._ever_registered else "no scheduler has registered this server yet"
 
     async def report(self) -> None:
-        """Register, or send a heartbeat when one is due."""
-        if time.monotonic() < self._due or not await self._engine.answers():
+        """If a message is due and the engine responds, register this server or send its heartbeat."""
+        if time.monotonic() < self._next_heartbeat_at or not await self._engine.answers():
             return
-        if not self._ever_known and sabotaged("clean-start"):
-            for one in await self._engine.listed({}):
-                await self._engine.remove(one.id)
-        name, begun = self._settings.pod_name, time.monotonic()
+        if not self._ever_registered and sabotaged("clean-start"):
+            for container in await self._engine.listed({}):
+                await self._engine.remove(container.id)
+        name, started = self._settings.pod_name, time.monotonic()
         message = {"nodeId": name, "timestamp": datetime.now(UTC).isoformat(timespec="milliseconds")}
-        path, more = ("/nodes/heartbeat", {}) if self._known else ("/nodes/register", self._described())
-        answer = await self._signed.send(self._client, SCHEDULERS, "POST", path, message | more)
-        if answer.status_code == httpx.codes.NOT_FOUND:
+        path, details = (
+            ("/nodes/heartbeat", {}) if self._registered else ("/nodes/register", self._registration_fields())
+        )
+        response = await self._signer.send(self._client, SCHEDULERS, "POST", path, message | details)
+        if response.status_code == httpx.codes.NOT_FOUND:
             log.event("node_forgotten", "the schedulers do not know this server any more", logging.WARNING)
-            self._known = False
+            self._registered = False
             return
-        interval_s = answer.raise_for_status().json()["heartbeatIntervalSeconds"]
-        self._known = self._ever_known = True
-        self._due = begun + interval_s - _LOOK_S
+        interval_s = response.raise_for_status().json()["heartbeatIntervalSeconds"]
+        self._registered = self._ever_registered = True
+        self._next_heartbeat_at = started + interval_s - _POLL_S
 
-    def _described(self) -> dict[str, object]:
+    def _registration_fields(self) -> dict[str, object]:
+        """Return this server's address, capacity and labels for its registration."""
         settings, name = self._settings, self._settings.pod_name
         labels = settings.node_labels.get(name, settings.node_labels.get("*", {}))
         return {
@@ -71,11 +76,11 @@ class Membership:
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Agent.load()
-    engine, signed = Engine(settings.engine_socket), Signatures(settings, settings.pod_name)
-    membership = Membership(settings, engine, signed)
+    engine, signer = Engine(settings.engine_socket), Signatures(settings, settings.pod_name)
+    membership = Membership(settings, engine, signer)
     service = Service(settings, membership.ready)
-    pages = application(Pages(settings, engine, signed).routes(), again_and_again(membership.report, _LOOK_S))
-    service.run((service.wrap(pages), settings.port), host=settings.listen_address)
+    app = application(Pages(settings, engine, signer).routes(), again_and_again(membership.report, _POLL_S))
+    service.run((service.wrap(app), settings.port), host=settings.listen_address)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Work in the background: one task for a workload at a time, and the latest wish wins."""
+"""The agent's background tasks. Each workload runs one task at a time, and the latest command wins."""
 
 import asyncio
 import logging
@@ -12,11 +12,11 @@ from ref_common.errors import Refusal
 
 DONE = Counter("persys_agent_tasks_total", "Tasks that have ended", ["kind", "outcome"])
 DEPTH = Gauge("persys_agent_task_queue_depth", "Tasks that have not ended")
-_HARMLESS = ("queued", "cloning")  # states in which a task has done nothing at the engine that is half finished
+_CANCELLABLE_STATES = ("queued", "cloning")  # cancelling then leaves nothing half done in the engine
 
 
 class Failed(Exception):
-    """A task cannot be done; the text is for the customer."""
+    """A task has failed. The message is shown to the customer."""
 
     def __init__(self, reason: str, of_image: bool = False) -> None:
         super().__init__(reason)
@@ -25,61 +25,72 @@ class Failed(Exception):
 
 @dataclass
 class Task:
-    """What is being done for a workload. One that has failed is kept until the next wish comes."""
+    """An operation on a workload. A failed task is kept until the next command for that workload arrives."""
 
     workload_id: str
     kind: str  # run, stop or remove
-    turn: asyncio.Lock = field(default_factory=asyncio.Lock)  # shared with the task before
+    turn: asyncio.Lock = field(default_factory=asyncio.Lock)  # shared with the workload's previous task
     state: str = "queued"
     reason: str = ""
     of_image: bool = False
     running: asyncio.Task[None] | None = None
 
     def told(self) -> dict[str, Any]:
-        """For the scheduler."""
-        what = {"workloadId": self.workload_id, "kind": self.kind}
-        return what | {"state": self.state, "reason": self.reason, "ofImage": self.of_image}
+        """Return the task's state as JSON for the scheduler."""
+        return {
+            "workloadId": self.workload_id,
+            "kind": self.kind,
+            "state": self.state,
+            "reason": self.reason,
+            "ofImage": self.of_image,
+        }
 
 
 Work = Callable[[Task], Awaitable[None]]
 
 
 class Tasks:
-    """All tasks of this agent; they are lost with it."""
+    """The agent's task queue. It is held in memory, so a restart loses it."""
 
-    def __init__(self, most: int) -> None:
+    def __init__(self, capacity: int) -> None:
         self.present: dict[str, Task] = {}
-        self._most, self._open = most, set[asyncio.Task[None]]()
-        DEPTH.set_function(lambda: len(self._open))
+        self._capacity = capacity
+        self._unfinished: set[asyncio.Task[None]] = set()
+        DEPTH.set_function(lambda: len(self._unfinished))
 
     def submit(self, workload_id: str, kind: str, work: Work) -> str:
-        """Says "queued", or "exists" when the same is being done. Raises Refusal when there is too much to do."""
+        """Queue a task and return "queued", or "exists" if the same is in progress. Raise `Refusal` if the queue is
+        full.
+        """
         earlier = self.present.get(workload_id)
         if earlier and earlier.kind == kind and earlier.state != "failed":
             return "exists"
-        if len(self._open) >= self._most:
+        if len(self._unfinished) >= self._capacity:
             raise Refusal(503, "agent_busy", "This server has too much to do.")
-        if earlier and earlier.running and earlier.state in _HARMLESS:
+        if earlier and earlier.running and earlier.state in _CANCELLABLE_STATES:
             earlier.running.cancel()
         task = self.present[workload_id] = Task(workload_id, kind, earlier.turn if earlier else asyncio.Lock())
-        task.running = asyncio.create_task(self._do(task, work))
-        self._open.add(task.running)
-        task.running.add_done_callback(self._open.discard)
+        task.running = asyncio.create_task(self._execute(task, work))
+        self._unfinished.add(task.running)
+        task.running.add_done_callback(self._unfinished.discard)
         return "queued"
 
-    async def _do(self, task: Task, work: Work) -> None:
-        which = {"workload_id": task.workload_id, "kind": task.kind}
+    async def _execute(self, task: Task, work: Work) -> None:
+        """Run a task once the workload's previous task has ended, and record its outcome."""
+        log_fields = {"workload_id": task.workload_id, "kind": task.kind}
         try:
             async with task.turn:
-                log.event("task_started", f"a workload is to {task.kind}", **which)
+                log.event("task_started", f"a workload is to {task.kind}", **log_fields)
                 await work(task)
         except (Failed, Refusal, OSError) as error:
-            task.state, task.reason, task.of_image = "failed", str(error), isinstance(error, Failed) and error.of_image
+            task.state = "failed"
+            task.reason = str(error)
+            task.of_image = isinstance(error, Failed) and error.of_image
             DONE.labels(task.kind, "failed").inc()
-            log.event("task_failed", "a task has failed", logging.WARNING, reason=task.reason, **which)
+            log.event("task_failed", "a task has failed", logging.WARNING, reason=task.reason, **log_fields)
         else:
             DONE.labels(task.kind, "done").inc()
-            log.event("task_finished", "a task is done", **which)
+            log.event("task_finished", "a task is done", **log_fields)
         finally:
             if task.state != "failed" and self.present.get(task.workload_id) is task:
                 del self.present[task.workload_id]

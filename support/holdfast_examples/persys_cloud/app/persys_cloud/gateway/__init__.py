@@ -1,1 +1,1 @@
-"""The gateway: the only way in for customers."""
+"""The gateway: the customers' only entry point, which authenticates them and forwards requests to the schedulers."""

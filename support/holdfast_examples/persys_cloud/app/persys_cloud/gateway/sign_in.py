@@ -1,4 +1,4 @@
-"""Signing in with GitHub. People get a token of the platform; that of GitHub stays in the database."""
+"""The GitHub OAuth sign-in. Users get a token from the platform, and their GitHub token stays in the database."""
 
 import hashlib
 import logging
@@ -23,85 +23,105 @@ from persys_cloud.web import KeptConnections
 
 ISSUER = "persys-gateway"
 _STATES, _TOKENS = "/gateway/oauth-states/", "/gateway/github-tokens/"
-_GITHUB_S = 2.0  # for one call; a sign-in makes two, and has five seconds
-_WHY = {
+_GITHUB_TIMEOUT_S = 2.0  # a sign-in makes two calls, and must finish in five seconds
+_ERRORS = {
     "bad_state": (401, "This sign-in was not begun here, or is over."),
     "bad_code": (400, "The code of this sign-in is not valid."),
     "bad_token": (401, "Please sign in first."),
 }
 
 
-def _refusal(code: str) -> Refusal:
+def _record_auth_failure(code: str) -> Refusal:
+    """Count and log a failed authentication, and return the HTTP error to raise."""
     REFUSED.labels(code).inc()
     log.event("signin_refused", "somebody was not believed", logging.WARNING, code=code)
-    return Refusal(_WHY[code][0], code, _WHY[code][1])
+    status, message = _ERRORS[code]
+    return Refusal(status, code, message)
 
 
-def _key_of(state: str) -> str:
-    """Who reads the database cannot finish the sign-in of somebody else."""
+def _state_key(state: str) -> str:
+    """Return the database key of an OAuth state. It is hashed, so that database access cannot hijack a sign-in."""
     return _STATES + hashlib.sha256(state.encode()).hexdigest()
 
 
 class SignIn:
-    """Its three pages."""
+    """The handlers that begin and finish a GitHub sign-in, and list the user's repositories."""
 
     def __init__(self, settings: Gateway, store: Store) -> None:
         self._settings, self._store, self._key = settings, store, settings.jwt_key.get_secret_value()
         self._github = calls.client(
-            settings.github_url, _GITHUB_S, transport=KeptConnections(), headers={"accept": "application/json"}
+            settings.github_url, _GITHUB_TIMEOUT_S, transport=KeptConnections(), headers={"accept": "application/json"}
         )
-        self._checks = not sabotaged("trust-anyone")
+        self._verify_callers = not sabotaged("trust-anyone")
 
     async def begin(self, _request: Request) -> Response:
-        """The link to GitHub, with a state that is good once."""
+        """Return the link to GitHub's authorisation page, with a single-use OAuth state."""
         settings, state = self._settings, secrets.token_urlsafe(32)  # bytes: 256 bits
         if not sabotaged("state-not-stored"):
-            await self._store.write({_key_of(state): "{}"}, lease=await self._store.lease(settings.oauth_state_ttl_s))
-        back = f"{settings.public_url}/auth/"
-        query = {"client_id": settings.github_client_id, "scope": "repo user", "redirect_uri": back, "state": state}
+            await self._store.write(
+                {_state_key(state): "{}"}, lease=await self._store.lease(settings.oauth_state_ttl_s)
+            )
+        callback_url = f"{settings.public_url}/auth/"
+        query = {
+            "client_id": settings.github_client_id,
+            "scope": "repo user",
+            "redirect_uri": callback_url,
+            "state": state,
+        }
         return JSONResponse({"URL": f"{settings.github_url}/login/oauth/authorize?{urlencode(query)}"})
 
     async def finish(self, request: Request) -> Response:
-        """Somebody comes back from GitHub."""
-        settings, key = self._settings, _key_of(request.query_params.get("state", ""))
-        begun = await self._store.get(key)
-        if not (begun and await self._store.write({}, [key], at={key: begun.revision})) and self._checks:
-            raise _refusal("bad_state")
-        ours = {
+        """Handle the OAuth callback: consume the state, exchange the code at GitHub, and issue a platform token."""
+        settings, key = self._settings, _state_key(request.query_params.get("state", ""))
+        stored_state = await self._store.get(key)
+        consumed = stored_state and await self._store.write({}, [key], if_revisions={key: stored_state.revision})
+        if not consumed and self._verify_callers:
+            raise _record_auth_failure("bad_state")
+        credentials = {
             "client_id": settings.github_client_id,
             "client_secret": settings.github_client_secret.get_secret_value(),
         }
         code = {"code": request.query_params.get("code", "")}
-        token = (await self._ask("POST", "/login/oauth/access_token", data=ours | code)).get("access_token")
+        token = (await self._call_github("POST", "/login/oauth/access_token", data=credentials | code)).get(
+            "access_token"
+        )
         if not token:
-            raise _refusal("bad_code")
-        told = await self._ask("GET", "/user", headers={"authorization": f"Bearer {token}"})
-        user, end = {name: told[name] for name in ("id", "login", "name")}, int(time.time()) + settings.token_ttl_s
+            raise _record_auth_failure("bad_code")
+        github_user = await self._call_github("GET", "/user", headers={"authorization": f"Bearer {token}"})
+        user = {name: github_user[name] for name in ("id", "login", "name")}
+        expires_at = int(time.time()) + settings.token_ttl_s
         await self._store.write({_TOKENS + user["login"]: token}, lease=await self._store.lease(settings.token_ttl_s))
-        own = jwt.encode({"iss": ISSUER, "sub": user["login"], "name": user["name"], "exp": end}, self._key, "HS256")
+        platform_token = jwt.encode(
+            {"iss": ISSUER, "sub": user["login"], "name": user["name"], "exp": expires_at}, self._key, "HS256"
+        )
         log.event("signin_done", "somebody has signed in")
-        return JSONResponse({"user": user, "token": own, "expiresAt": datetime.fromtimestamp(end, UTC).isoformat()})
-
-    async def repositories(self, request: Request) -> Response:
-        """Those of the person whose token it is."""
-        given = request.headers.get("authorization", "").removeprefix("Bearer ")
-        try:
-            options: Any = {"verify_signature": self._checks, "require": ["exp", "sub"]}
-            login = jwt.decode(given, self._key, ["HS256"], options, issuer=ISSUER)["sub"]
-        except jwt.InvalidTokenError:
-            raise _refusal("bad_token") from None
-        if not (login and (token := await self._store.get(_TOKENS + login))):
-            raise _refusal("bad_token")
-        found = await self._ask("GET", "/user/repos", headers={"authorization": f"Bearer {token.value}"})
         return JSONResponse(
-            {"repos": [{name: one[name] for name in ("name", "full_name", "private")} for one in found]}
+            {"user": user, "token": platform_token, "expiresAt": datetime.fromtimestamp(expires_at, UTC).isoformat()}
         )
 
-    async def _ask(self, method: str, path: str, **sent: Any) -> Any:
+    async def repositories(self, request: Request) -> Response:
+        """List the GitHub repositories of the user that the bearer token identifies."""
+        bearer_token = request.headers.get("authorization", "").removeprefix("Bearer ")
         try:
-            answer = await self._github.request(method, path, **sent)
-            if answer.status_code == httpx.codes.UNAUTHORIZED:  # the person has withdrawn the permission
-                raise _refusal("bad_token")
-            return answer.raise_for_status().json()
+            options: Any = {"verify_signature": self._verify_callers, "require": ["exp", "sub"]}
+            login = jwt.decode(bearer_token, self._key, ["HS256"], options, issuer=ISSUER)["sub"]
+        except jwt.InvalidTokenError:
+            raise _record_auth_failure("bad_token") from None
+        token = await self._store.get(_TOKENS + login) if login else None
+        if not token:
+            raise _record_auth_failure("bad_token")
+        repos = await self._call_github("GET", "/user/repos", headers={"authorization": f"Bearer {token.value}"})
+        summaries = [
+            {"name": repo["name"], "full_name": repo["full_name"], "private": repo["private"]} for repo in repos
+        ]
+        return JSONResponse({"repos": summaries})
+
+    async def _call_github(self, method: str, path: str, **request_options: Any) -> Any:
+        """Call GitHub and return its JSON response. Raise `Refusal` if the call fails or the token is rejected."""
+        try:
+            response = await self._github.request(method, path, **request_options)
+            if response.status_code == httpx.codes.UNAUTHORIZED:  # the user has revoked the access
+                raise _record_auth_failure("bad_token")
+            return response.raise_for_status().json()
         except (httpx.HTTPError, ValueError):
             raise Refusal(502, "github_unreachable", "The sign-in service does not answer. Please try again.") from None

@@ -1,1 +1,1 @@
-"""The scheduler: places orders on servers, and repairs what is lost."""
+"""The scheduler: assigns workloads to servers, and repairs the workloads that fail."""

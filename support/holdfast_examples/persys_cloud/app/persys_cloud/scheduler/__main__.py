@@ -1,4 +1,6 @@
-"""Starts the scheduler: workloads on a port for the holders of certificates, agents on one for signed messages."""
+"""Starts the scheduler. It serves the workload API with mutual TLS, and the agents' signed messages on a
+plain port.
+"""
 
 from ref_common.background import again_and_again
 from ref_common.pages import application
@@ -20,38 +22,43 @@ from persys_cloud.signatures import SCHEDULERS, Signatures
 from persys_cloud.store import Store
 
 _NO_DATABASE = "the database cannot be reached"
-_CAMPAIGN_S = 0.5  # a lease that has ended is noticed so soon
-_RENEWAL = 0.3  # of the lease of an announcement: two renewals in a row may fail
-_NOTICE_S = 0.1  # after SIGTERM until the announcement and the leadership are given up
+_CAMPAIGN_S = 0.5  # how quickly an expired leader lease is noticed
+_RENEWAL_SHARE = 0.3  # of the DNS entry's lease, so that two renewals in a row may fail
+_SHUTDOWN_POLL_S = 0.1  # how quickly the DNS entry and the leadership are given up after SIGTERM
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Scheduler.load()
-    store, signed = Store(settings), Signatures(settings, SCHEDULERS)
+    store, signer = Store(settings), Signatures(settings, SCHEDULERS)
 
     async def ready() -> str:
-        """Once it has had the database it stays ready: customers then get a reason, not a refused connection."""
+        """Return why the scheduler is not ready, or "" if it is.
+
+        It stays ready if it loses the database later, so that customers get an error instead of a refused connection.
+        """
         return _NO_DATABASE if store.mode == "starting" else ""
 
     service = Service(settings, ready)
     figures.begin()
-    records, agents = Records(store, settings.coordination), Agents(settings, signed)
+    records, agents = Records(store, settings.coordination), Agents(settings, signer)
     leader, announcement = Leadership(settings, store), Announcement(settings, store)
-    servers = Servers(settings, records, signed, leader)
+    servers = Servers(settings, records, signer, leader)
 
     async def health(_request: Request) -> Response:
-        well = store.mode == "normal"
+        """Report the database connection's state, whether this scheduler is the leader, and its settings."""
+        healthy = store.mode == "normal"
         state = {
-            "status": "healthy" if well else "degraded",
+            "status": "healthy" if healthy else "degraded",
             "mode": store.mode,
-            "reason": "" if well else _NO_DATABASE,
+            "reason": "" if healthy else _NO_DATABASE,
         }
         return JSONResponse(
             state | {"instance": settings.pod_name, "leader": leader.leads, "settings": settings.told()}
         )
 
     async def take_leave() -> None:
+        """Withdraw from service discovery and give up the leadership once the shutdown has begun."""
         if service.draining:
             await announcement.withdraw()
             await leader.give_up()
@@ -62,11 +69,11 @@ def main() -> None:
             Route("/nodes/register", servers.register, methods=["POST"]),
             Route("/nodes/heartbeat", servers.heartbeat, methods=["POST"]),
         ],
-        again_and_again(announcement.renew, _RENEWAL * settings.announce_lease_s),
+        again_and_again(announcement.renew, _RENEWAL_SHARE * settings.announce_lease_s),
         again_and_again(leader.campaign, _CAMPAIGN_S),
         again_and_again(servers.check, settings.node_check_interval_s),
         again_and_again(Repairs(settings, records, agents, leader).round, settings.monitor_interval_s),
-        again_and_again(take_leave, _NOTICE_S),
+        again_and_again(take_leave, _SHUTDOWN_POLL_S),
     )
     secure = application(Pages(settings, records, agents).routes())
     service.run(

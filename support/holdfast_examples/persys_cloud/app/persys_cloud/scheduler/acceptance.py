@@ -1,4 +1,4 @@
-"""An order is checked, given a server and stored before it is answered; its agent is told afterwards."""
+"""Accepts orders. Each is validated, placed and stored before the response, and sent to its agent afterwards."""
 
 import asyncio
 import contextlib
@@ -24,23 +24,23 @@ from persys_cloud.scheduler.repairs import DROPPED
 from persys_cloud.settings import Scheduler
 from persys_cloud.store import Away
 
-_TRIES = 50  # to be quicker than the other schedulers; with two rivals a few are enough
-_PAUSE_S = (0.001, 0.01)  # between two of them, at random
-_DROPPED_EVERY, _INLINE_LOOK_S, _CARELESS_S = 5, 0.2, 0.3  # of deliberate defects
+_MAX_ATTEMPTS = 50  # after write conflicts with other schedulers; a few suffice for three schedulers
+_RETRY_PAUSE_RANGE_S = (0.001, 0.01)
+_DROPPED_EVERY, _INLINE_POLL_S, _RACE_DELAY_S = 5, 0.2, 0.3  # for sabotages
 
 
 class Acceptance:
-    """Takes orders."""
+    """Validates, places and stores orders."""
 
     def __init__(self, settings: Scheduler, records: Records, agents: Agents) -> None:
         self._settings, self._records, self._agents = settings, records, agents
         self._count = itertools.count(1)
-        self._turn = asyncio.Lock() if settings.coordination else contextlib.nullcontext()
+        self._placement_lock = asyncio.Lock() if settings.coordination else contextlib.nullcontext()
 
     async def take(self, body: bytes, client: str) -> dict[str, Any]:
-        """The answer to an order. Raises Refusal."""
+        """Process an order, and return the JSON response. Raise `Refusal` if it is rejected."""
         try:
-            order = await self._checked(body)
+            order = await self._validate(body)
             if sabotaged("ack-before-store"):
                 later(partial(self._accept_quietly, order, client), 0)
                 return {"workloadId": order.id, "nodeId": "", "status": "Scheduled", "repeated": False}
@@ -50,7 +50,8 @@ class Acceptance:
             log.event("order_refused", "an order was refused", logging.WARNING, code=refusal.code, client=client)
             raise
 
-    async def _checked(self, body: bytes) -> Order:
+    async def _validate(self, body: bytes) -> Order:
+        """Parse and validate an order. Raise `Refusal` if it is invalid."""
         try:
             order = taken(Order, body)
             if mistakes := order.mistakes():
@@ -64,10 +65,12 @@ class Acceptance:
         return order
 
     async def _accept_quietly(self, order: Order, client: str) -> None:
+        """Accept an order and ignore any rejection, for the sabotage ack-before-store."""
         with contextlib.suppress(Refusal):
             await self._accept(order, client)
 
     async def _accept(self, order: Order, client: str) -> dict[str, Any]:
+        """Store and dispatch a new order, or recognise a duplicate, and return the JSON response."""
         workload, node = await self._records.find(order.id), None
         if workload is None:
             workload, node = await self._place(order, client)
@@ -79,49 +82,57 @@ class Acceptance:
         figures.count(figures.ORDERS, order.id, outcome)
         log.event(f"order_{outcome}", f"an order was {outcome}", workload_id=order.id, client=client)
         if node and self._settings.dispatch == "inline":
-            await self._see_it_done(node, workload)
+            await self._dispatch_and_wait(node, workload)
         elif node and workload.last_action != DROPPED:
             later(partial(self._agents.hand_over, node, workload), 0)
         return {"workloadId": order.id, "nodeId": workload.node_id, "status": workload.status, "repeated": not node}
 
     async def _place(self, order: Order, client: str) -> tuple[Workload, Node | None]:
-        """The new record and its server; only the record when somebody else has stored this id meanwhile.
+        """Choose a server, store the workload, and return both. The server is None if the id was stored meanwhile.
 
-        Decision and record are one transaction: nothing else may have been placed since the servers were looked at.
+        The write is conditional: it is retried if any other workload was placed since the servers were read.
         """
-        async with self._turn:
-            for _ in range(_TRIES):
-                known = await self._records.everything()
-                if order.id in known.workloads:
-                    return known.workloads[order.id], None
-                node, reasons = choose(order, known, self._settings.placement)
-                workload = self._record(order, node, client)
-                if not self._settings.coordination:  # so that a rival comes between look and record every time
-                    await asyncio.sleep(_CARELESS_S)
-                if await self._records.save(workload, {PLACEMENT: known.placement}, placed=True):
+        async with self._placement_lock:
+            for _ in range(_MAX_ATTEMPTS):
+                snapshot = await self._records.everything()
+                if order.id in snapshot.workloads:
+                    return snapshot.workloads[order.id], None
+                node, reasons = choose(order, snapshot, self._settings.placement)
+                workload = self._build_record(order, node, client)
+                if not self._settings.coordination:  # widens the race between the read and the write
+                    await asyncio.sleep(_RACE_DELAY_S)
+                if await self._records.save(workload, {PLACEMENT: snapshot.placement}, placed=True):
                     log.event(
                         "placed", "a server was chosen", workload_id=order.id, node_id=node.node_id, reasons=reasons
                     )
                     return workload, node
-                await asyncio.sleep(random.uniform(*_PAUSE_S))  # noqa: S311, a pause, not a secret
+                await asyncio.sleep(random.uniform(*_RETRY_PAUSE_RANGE_S))  # noqa: S311, a pause, not a secret
         raise Away
 
-    def _record(self, order: Order, node: Node, client: str) -> Workload:
-        number = numbers.request_id if (numbers := request.present.get()) else ""
+    def _build_record(self, order: Order, node: Node, client: str) -> Workload:
+        """Build the database record of a newly placed order."""
+        request_ids = request.present.get()
+        request_id = request_ids.request_id if request_ids else ""
         workload = Workload(
-            **dict(order), node_id=node.node_id, spec_hash=hash_of(order), request_id=number, client=client
+            **dict(order), node_id=node.node_id, spec_hash=hash_of(order), request_id=request_id, client=client
         )
         if sabotaged("drop-every-fifth") and next(self._count) % _DROPPED_EVERY == 0:
             return workload.changed(last_action=DROPPED)
         return workload.shown_as("Running", "it runs") if sabotaged("running-at-acceptance") else workload
 
-    async def _see_it_done(self, node: Node, workload: Workload) -> None:
-        """The customer waits for the work, and what takes longer than a call counts as failed."""
+    async def _dispatch_and_wait(self, node: Node, workload: Workload) -> None:
+        """Send a workload to its agent and wait until it has started, for DISPATCH=inline. A timeout marks it as
+        Failed.
+        """
         try:
             async with asyncio.timeout(self._settings.agent_timeout_s):
                 await self._agents.hand_over(node, workload)
-                while (seen := (await self._agents.look(node) or {}).get(workload.id)) and seen.doing:
-                    await asyncio.sleep(_INLINE_LOOK_S)
+                while True:
+                    reports = await self._agents.look(node) or {}
+                    report = reports.get(workload.id)
+                    if not report or not report.doing:
+                        break
+                    await asyncio.sleep(_INLINE_POLL_S)
         except TimeoutError:
-            present = await self._records.workload(workload.id)
-            await self._records.change(present, present.shown_as("Failed", "its agent took too long"))
+            current = await self._records.workload(workload.id)
+            await self._records.change(current, current.shown_as("Failed", "its agent took too long"))

@@ -1,4 +1,4 @@
-"""The agents as a scheduler calls them."""
+"""The scheduler's client for the agents."""
 
 import logging
 from collections import defaultdict
@@ -14,88 +14,105 @@ from persys_cloud.settings import Scheduler
 from persys_cloud.signatures import Signatures
 from persys_cloud.web import KeptConnections
 
-_RUN = {CONTAINER: "/docker/run", COMPOSE: "/compose/run", REPOSITORY: "/compose/clone"}
-_AS_ORDERED = {"spec_hash", "image", "command", "ports", "volumes", "resources", "compose", "compose_dir", "branch"}
+_RUN_PATHS = {CONTAINER: "/docker/run", COMPOSE: "/compose/run", REPOSITORY: "/compose/clone"}
+_FORWARDED_FIELDS = {
+    "spec_hash",
+    "image",
+    "command",
+    "ports",
+    "volumes",
+    "resources",
+    "compose",
+    "compose_dir",
+    "branch",
+}
 
 
 @dataclass
 class Seen:
-    """What a server has of one workload, as its agent tells it."""
+    """An agent's report on one workload: its containers and its current task."""
 
     containers: list[Any] = field(default_factory=list)
     task: dict[str, Any] = field(default_factory=dict)
 
     @property
     def doing(self) -> str:
-        """The kind of the task that is under way; empty without one."""
+        """The kind of the task in progress ("run", "stop" or "remove"), or "" if there is none."""
         return "" if self.task.get("state", "failed") == "failed" else str(self.task["kind"])
 
     @property
     def running(self) -> int:
-        """How many containers run."""
-        return sum(one["status"] == "running" for one in self.containers)
+        """The number of running containers."""
+        return sum(container["status"] == "running" for container in self.containers)
 
     @property
     def ending(self) -> bool:
         """Whether the engine is stopping or removing a container."""
-        return any(one["status"] in ("stopping", "removing") for one in self.containers)
+        return any(container["status"] in ("stopping", "removing") for container in self.containers)
 
     @property
     def whole(self) -> bool:
-        """Whether every service runs."""
+        """Whether all of the workload's services are running."""
         return bool(self.containers) and self.running == self.containers[0]["services"]
 
     @property
     def exit_code(self) -> int | None:
-        """Of a container that has run and ended; None without one."""
-        return next((one["exitCode"] for one in self.containers if one["status"] in ("exited", "stopped")), None)
+        """The exit code of the first container that has exited, or None if none has."""
+        return next(
+            (container["exitCode"] for container in self.containers if container["status"] in ("exited", "stopped")),
+            None,
+        )
 
 
 class Agents:
-    """No call raises: an agent that does not answer is asked again at the next look."""
+    """A client for the agents. Failures do not raise, because the next reconciliation round retries anyway."""
 
-    def __init__(self, settings: Scheduler, signed: Signatures) -> None:
-        self._client, self._signed = calls.client("", settings.agent_timeout_s, transport=KeptConnections()), signed
+    def __init__(self, settings: Scheduler, signer: Signatures) -> None:
+        self._client, self._signer = calls.client("", settings.agent_timeout_s, transport=KeptConnections()), signer
 
     async def look(self, node: Node) -> dict[str, Seen] | None:
-        """Workload -> what the server has of it; None when it does not tell."""
-        told = await self._ask(node, "GET", "/docker/list?all=true")
-        if told is None:
+        """Return an agent's report on each workload by id, or None if the request fails."""
+        body = await self._request(node, "GET", "/docker/list?all=true")
+        if body is None:
             return None
-        found: dict[str, Seen] = defaultdict(Seen)
-        for container in told["result"]:
-            found[container["workloadId"]].containers.append(container)
-        for task in told["tasks"]:
-            found[task["workloadId"]].task = task
-        return dict(found)
+        reports: dict[str, Seen] = defaultdict(Seen)
+        for container in body["result"]:
+            reports[container["workloadId"]].containers.append(container)
+        for task in body["tasks"]:
+            reports[task["workloadId"]].task = task
+        return dict(reports)
 
     async def hand_over(self, node: Node, workload: Workload) -> bool:
-        """Tell an agent how a workload is wanted; whether it has heard it."""
+        """Tell an agent to bring a workload into its desired state. Return whether it accepted the command."""
         if workload.desired_state != "Running":
             return await self.end(node, workload.id, "stop" if workload.desired_state == "Stopped" else "remove")
-        details = workload.model_dump(include=_AS_ORDERED)
+        details = workload.model_dump(include=_FORWARDED_FIELDS)
         command = Command(workload_id=workload.id, env=workload.env_vars, repo_url=workload.git_repo, **details)
-        return await self._tell(node, workload.id, _RUN[workload.type], command.model_dump(exclude_none=True))
+        return await self._send_command(
+            node, workload.id, _RUN_PATHS[workload.type], command.model_dump(exclude_none=True)
+        )
 
-    async def end(self, node: Node, workload_id: str, how: str) -> bool:
-        """Tell an agent to stop or to remove a workload; whether it has heard it."""
-        return await self._tell(node, workload_id, f"/docker/{how}/{workload_id}")
+    async def end(self, node: Node, workload_id: str, action: str) -> bool:
+        """Tell an agent to "stop" or "remove" a workload. Return whether it accepted the command."""
+        return await self._send_command(node, workload_id, f"/docker/{action}/{workload_id}")
 
     async def output(self, node: Node, workload_id: str, lines: int) -> Any:
-        """`logs` and `truncated` of a workload; None when the server does not tell."""
-        return await self._ask(node, "GET", f"/docker/logs/{workload_id}?tail={lines}")
+        """Return a workload's output as JSON with `logs` and `truncated`, or None if the request fails."""
+        return await self._request(node, "GET", f"/docker/logs/{workload_id}?tail={lines}")
 
-    async def _tell(self, node: Node, workload_id: str, path: str, told: Any = None) -> bool:
-        which = {"workload_id": workload_id, "node_id": node.node_id}
-        log.event("handover", "an agent is told of a workload", **which)
-        heard = await self._ask(node, "POST", path, told) is not None
-        if not heard:
-            log.event("handover_failed", "the agent has not heard it", logging.WARNING, **which)
-        return heard
+    async def _send_command(self, node: Node, workload_id: str, path: str, body: Any = None) -> bool:
+        """Log a command and POST it to an agent. Return whether the agent accepted it."""
+        log_fields = {"workload_id": workload_id, "node_id": node.node_id}
+        log.event("handover", "an agent is told of a workload", **log_fields)
+        accepted = await self._request(node, "POST", path, body) is not None
+        if not accepted:
+            log.event("handover_failed", "the agent has not heard it", logging.WARNING, **log_fields)
+        return accepted
 
-    async def _ask(self, node: Node, method: str, target: str, told: Any = None) -> Any:
+    async def _request(self, node: Node, method: str, target: str, body: Any = None) -> Any:
+        """Send a signed request to an agent, and return its JSON response, or None on any error."""
         try:
             url = f"http://{node.ip_address}:{node.agent_port}{target}"
-            return (await self._signed.send(self._client, node.node_id, method, url, told)).raise_for_status().json()
+            return (await self._signer.send(self._client, node.node_id, method, url, body)).raise_for_status().json()
         except (httpx.HTTPError, httpx.InvalidURL, ValueError):
             return None

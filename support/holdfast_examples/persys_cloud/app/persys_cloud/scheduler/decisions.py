@@ -1,4 +1,4 @@
-"""What follows from the difference between a workload as it is wanted and as it is seen. Nothing is done here."""
+"""Decides how to reconcile a workload's actual state with its desired state. This module does no I/O."""
 
 from datetime import timedelta
 
@@ -10,83 +10,106 @@ from persys_cloud.settings import Scheduler
 
 RESTART, RECREATE, STOP, REMOVE, MOVE, DUPLICATE = "Restart", "Recreate", "Stop", "Remove", "Move", "RemoveDuplicate"
 ACTIONS = (RESTART, RECREATE, STOP, REMOVE, MOVE, DUPLICATE)
-FORGET = "Forget"  # no repair: nothing is left of a workload but its record
-START = "Start"  # no repair either: a customer has asked for it
-_UNDER_REPAIR = {RESTART: "Restarting", RECREATE: "Recreating"}
-Decision = tuple[Workload, str]  # the record as it is now, and what has to be done; empty: nothing
+FORGET = "Forget"  # not a repair: only the workload's record is left to delete
+START = "Start"  # not a repair: a customer has requested it
+_STATUS_DURING_REPAIR = {RESTART: "Restarting", RECREATE: "Recreating"}
+Decision = tuple[Workload, str]  # the updated record, and the action to take ("" for none)
 
 
-def decide(workload: Workload, seen: Seen, settings: Scheduler) -> Decision:
-    """For a workload whose server has answered."""
-    patient = age(workload.handed_at) < settings.launch_grace_s  # what its agent was told may still be on its way
+def decide(workload: Workload, report: Seen, settings: Scheduler) -> Decision:
+    """Compare a workload with its agent's report. Return the updated record, and the action to take ("" for none)."""
+    in_grace = age(workload.handed_at) < settings.launch_grace_s  # the last command may still be in flight
     if workload.desired_state == "Deleted":
-        if not (seen.containers or seen.task):
+        if not (report.containers or report.task):
             return workload, FORGET
-        return workload, "" if patient or seen.doing == "remove" else REMOVE
+        return workload, "" if in_grace or report.doing == "remove" else REMOVE
     if workload.status in ("Stopped", "Completed") and sabotaged("ignore-desired-state"):
-        return _lost(workload.changed(desired_state="Running", restart_policy="always"), seen, settings)
+        return _decide_repair(workload.changed(desired_state="Running", restart_policy="always"), report, settings)
     if workload.desired_state == "Stopped":
-        if not (seen.running or seen.doing):
+        if not (report.running or report.doing):
             return workload.shown_as("Stopped", "the customer has stopped it"), ""
-        return workload, "" if patient or seen.doing == "stop" else STOP
+        return workload, "" if in_grace or report.doing == "stop" else STOP
     if workload.status in ENDED:
         return workload, ""
-    if seen.whole:
-        return _running(workload, settings), ""
-    if seen.doing:
-        return _in_progress(workload, seen), ""
-    untouched = not (seen.containers or seen.task) or workload.last_action == START
-    if patient and untouched and workload.status in ("Scheduled", "Recreating"):
+    if report.whole:
+        return _mark_running(workload, settings), ""
+    if report.doing:
+        return _mark_starting(workload, report), ""
+    untouched = not (report.containers or report.task) or workload.last_action == START
+    if in_grace and untouched and workload.status in ("Scheduled", "Recreating"):
         return workload, ""
-    if workload.restart_policy == "no" and not seen.task and (workload.has_run or seen.exit_code is not None):
-        return _ended(workload, seen.exit_code), ""
-    return _lost(workload, seen, settings)
+    if workload.restart_policy == "no" and not report.task and (workload.has_run or report.exit_code is not None):
+        return _mark_job_ended(workload, report.exit_code), ""
+    return _decide_repair(workload, report, settings)
 
 
-def _running(workload: Workload, settings: Scheduler) -> Workload:
+def _mark_running(workload: Workload, settings: Scheduler) -> Workload:
+    """Return the record with the status Running. Reset its retry count once it has run for long enough."""
     if sabotaged("status-words"):
         return workload.shown_as("Unknown", "its state is not known", last_action_success=False)
     stable = workload.status == "Running" and age(workload.status_updated_at) >= settings.retry_reset_s
-    counted = {"retry_count": 0, "next_retry_at": None} if stable else {}
+    retry_reset = {"retry_count": 0, "next_retry_at": None} if stable else {}
     repaired = {"last_action_success": True} if workload.last_action else {}
-    return workload.shown_as("Running", "it runs", has_run=True, lost_at=None, exit_code=None, **counted, **repaired)
+    return workload.shown_as(
+        "Running", "it runs", has_run=True, lost_at=None, exit_code=None, **retry_reset, **repaired
+    )
 
 
-def _in_progress(workload: Workload, seen: Seen) -> Workload:
-    if workload.status in _UNDER_REPAIR.values():
+def _mark_starting(workload: Workload, report: Seen) -> Workload:
+    """Return the record with the status Pulling or ContainerCreating, or unchanged during a repair."""
+    if workload.status in _STATUS_DURING_REPAIR.values():
         return workload
-    if seen.task["state"] in ("cloning", "pulling"):
+    if report.task["state"] in ("cloning", "pulling"):
         return workload.shown_as("Pulling", "its server is fetching it")
     return workload.shown_as("ContainerCreating", "its server is starting it")
 
 
-def _ended(job: Workload, code: int | None) -> Workload:
+def _mark_job_ended(job: Workload, code: int | None) -> Workload:
+    """Return a job's record as Completed or Failed. An exit code of None means that its container vanished."""
     reason = "it was lost before its end" if code is None else f"it has ended with exit code {code}"
     return job.shown_as("Completed" if code == 0 else "Failed", reason, exit_code=code)
 
 
-def _lost(workload: Workload, seen: Seen, settings: Scheduler) -> Decision:
-    of_image, code = bool(seen.task.get("ofImage")), seen.exit_code
-    status = "ImagePullBackOff" if of_image else "Exited" if seen.containers else "Missing"
-    reason = seen.task.get("reason") or ("it is not on its server" if code is None else f"last exit code {code}")
-    failed = {"last_action_success": False} if workload.status in _UNDER_REPAIR.values() else {}
-    endless, most = settings.retry_policy == "endless", settings.pull_max - 1 if of_image else settings.retry_max
-    if workload.retry_count >= most and not endless:
-        return workload.shown_as("Failed", f"gave up after {most} repairs, {reason}", exit_code=code, **failed), ""
+def _decide_repair(workload: Workload, report: Seen, settings: Scheduler) -> Decision:
+    """Decide on a workload that should be running but is not: restart or recreate it, back off, or give up."""
+    image_failed = bool(report.task.get("ofImage"))
+    code = report.exit_code
+    if image_failed:
+        status = "ImagePullBackOff"
+    elif report.containers:
+        status = "Exited"
+    else:
+        status = "Missing"
+    reason = report.task.get("reason")
+    if not reason:
+        reason = "it is not on its server" if code is None else f"last exit code {code}"
+    failed = {"last_action_success": False} if workload.status in _STATUS_DURING_REPAIR.values() else {}
+    endless = settings.retry_policy == "endless"
+    max_repairs = settings.pull_max - 1 if image_failed else settings.retry_max
+    if workload.retry_count >= max_repairs and not endless:
+        return workload.shown_as(
+            "Failed", f"gave up after {max_repairs} repairs, {reason}", exit_code=code, **failed
+        ), ""
     lost = workload.shown_as(status, reason, exit_code=code, lost_at=workload.lost_at or now(), **failed)
     due = endless or not workload.next_retry_at or age(workload.next_retry_at) >= 0
+    if not due:
+        return lost, ""
     if status != "Exited":
-        return lost, RECREATE if due else ""
-    # A container that is being deleted ends first. Started again in that moment, it would be gone and keep its port.
-    return lost, RESTART if due and workload.status != "Running" and not seen.ending else ""
+        return lost, RECREATE
+    # A container that is being deleted exits first. If it were restarted then, it would vanish but keep its port.
+    if workload.status == "Running" or report.ending:
+        return lost, ""
+    return lost, RESTART
 
 
 def under_repair(workload: Workload, action: str, settings: Scheduler) -> Workload:
-    """The record when its agent is about to be told. The pause before the next repair is twice as long each time."""
-    begun = workload.changed(handed_at=now(), last_action=action, last_action_success=None)
-    if action not in _UNDER_REPAIR:
-        return begun
+    """Return the record to store just before `action` is sent to the agent. Each repair doubles the backoff."""
+    dispatched = workload.changed(handed_at=now(), last_action=action, last_action_success=None)
+    if action not in _STATUS_DURING_REPAIR:
+        return dispatched
     pause = min(settings.retry_cap_s, settings.retry_base_s * 2 ** min(workload.retry_count, settings.retry_max))
     counts = {"repair_count": workload.repair_count + 1, "retry_count": workload.retry_count + 1}
-    later = now() + timedelta(seconds=pause)
-    return begun.shown_as(_UNDER_REPAIR[action], workload.status_reason, next_retry_at=later, **counts)
+    next_retry_at = now() + timedelta(seconds=pause)
+    return dispatched.shown_as(
+        _STATUS_DURING_REPAIR[action], workload.status_reason, next_retry_at=next_retry_at, **counts
+    )

@@ -1,4 +1,4 @@
-"""What a scheduler counts. No label holds an id: there would be new series without end."""
+"""The scheduler's Prometheus metrics. No label holds an id, because the number of series would be unbounded."""
 
 from prometheus_client import Counter, Gauge, Histogram
 from ref_common.sabotage import sabotaged
@@ -19,7 +19,7 @@ WORKLOADS = Gauge("prow_scheduler_workloads", "Workloads, told by the leader alo
 
 
 def begin() -> None:
-    """What has not happened yet is told as zero."""
+    """Initialise every counter's series, so that they are exported as zero before their first event."""
     for outcome in ("accepted", "repeated", "refused"):
         ORDERS.labels(outcome)
     for action in ACTIONS:
@@ -29,6 +29,6 @@ def begin() -> None:
             CYCLES.labels(result)
 
 
-def count(counter: Counter, workload_id: str, label: str, *more: str) -> None:
-    """One more, of something that has happened to a workload."""
-    counter.labels(workload_id if sabotaged("ids-in-figures") else label, *more).inc()
+def count(counter: Counter, workload_id: str, label: str, *other_labels: str) -> None:
+    """Increment a counter with these labels. Only the sabotage ids-in-figures uses `workload_id`."""
+    counter.labels(workload_id if sabotaged("ids-in-figures") else label, *other_labels).inc()

@@ -1,4 +1,4 @@
-"""What the gateway and operators may ask a scheduler."""
+"""The scheduler's HTTP API for the gateway and for operators."""
 
 import logging
 from collections.abc import Awaitable, Callable
@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any, Literal
 
 from ref_common import log
-from ref_common import request as numbers
+from ref_common import request as request_context
 from ref_common.background import later
 from ref_common.errors import Refusal
 from ref_common.pages import taken
@@ -28,45 +28,51 @@ from persys_cloud.signatures import REFUSED
 from persys_cloud.store import Away
 from persys_cloud.web import body_of
 
-_GATEWAY = "api-gateway"  # the only caller who may say for whom it calls
-_USUAL_LINES = 200  # of output
-_TRIES = 10  # to change a record that the leader changes, too
+_GATEWAY = "api-gateway"  # the only caller that may act on behalf of a customer
+_DEFAULT_TAIL_LINES = 200
+_MAX_ATTEMPTS = 10  # after write conflicts with the leader
 Page = Callable[[Request], Awaitable[Any]]
 
 
 class Wish(Shape):
-    """How a customer wants a workload."""
+    """The body of a request to stop or start a workload."""
 
     desired_state: Literal["Running", "Stopped"]
 
 
-def _client_of(request: Request) -> str:
+def _customer_name(request: Request) -> str:
+    """Return the customer's name: from the header if the gateway is calling, and otherwise from the certificate."""
     caller = tls.peer_of(request)
     return request.headers.get("x-persys-client", caller) if caller == _GATEWAY else caller
 
 
-def _as_wished(workload: Workload, wish: str) -> Workload:
-    """The record after a customer's wish; unchanged when it is so already. Raises Refusal."""
-    if wish == workload.desired_state and not (wish == "Running" and workload.status in ENDED):
+def _with_desired_state(workload: Workload, desired_state: str) -> Workload:
+    """Return the record with a new desired state, or the same object if nothing changes.
+
+    Raise `Refusal` if the workload is being removed.
+    """
+    if desired_state == workload.desired_state and not (desired_state == "Running" and workload.status in ENDED):
         return workload
     if workload.desired_state == "Deleted":
         raise Refusal(409, "being_removed", "This workload is being removed.")
-    wished = workload.changed(desired_state=wish, handed_at=now(), lost_at=None)
-    if wish != "Running":
-        return wished.shown_as("Stopping" if wish == "Stopped" else "Deleting", "the customer has asked for it")
-    anew = {"retry_count": 0, "next_retry_at": None, "has_run": False, "last_action": START}
-    return wished.shown_as("Scheduled", "the customer has started it", **anew)
+    updated = workload.changed(desired_state=desired_state, handed_at=now(), lost_at=None)
+    if desired_state != "Running":
+        return updated.shown_as(
+            "Stopping" if desired_state == "Stopped" else "Deleting", "the customer has asked for it"
+        )
+    reset = {"retry_count": 0, "next_retry_at": None, "has_run": False, "last_action": START}
+    return updated.shown_as("Scheduled", "the customer has started it", **reset)
 
 
 class Pages:
-    """Every page gives JSON, and names this instance."""
+    """The scheduler's request handlers. Each response is JSON, and names this pod in the header x-instance."""
 
     def __init__(self, settings: Scheduler, records: Records, agents: Agents) -> None:
         self._settings, self._records, self._agents = settings, records, agents
         self._acceptance = Acceptance(settings, records, agents)
 
     def routes(self) -> list[Route]:
-        """All of them."""
+        """Return the routes of the scheduler's API."""
         return [
             self._route("POST", "/workloads/schedule", self.order),
             self._route("GET", "/workloads", self.workloads),
@@ -78,58 +84,69 @@ class Pages:
             self._route("GET", "/reconciliation/stats", self.stats),
         ]
 
-    def _route(self, method: str, path: str, page: Page, status: int = 200) -> Route:
-        named, allowed = {"x-instance": self._settings.pod_name}, self._settings.allowed_callers.split(",")
+    def _route(self, method: str, path: str, handler: Page, status: int = 200) -> Route:
+        """Build a route that admits only the allowed callers, and returns the handler's result as JSON."""
+        headers, allowed = {"x-instance": self._settings.pod_name}, self._settings.allowed_callers.split(",")
 
         async def guarded(request: Request) -> Response:
-            numbers.note(client=_client_of(request))
-            if (caller := tls.peer_of(request)) not in allowed and self._settings.prow_client_cert == "required":
-                REFUSED.labels(code := "caller_not_allowed").inc()
+            """Check the name in the caller's certificate, and then call the handler."""
+            request_context.note(client=_customer_name(request))
+            caller = tls.peer_of(request)
+            if caller not in allowed and self._settings.prow_client_cert == "required":
+                code = "caller_not_allowed"
+                REFUSED.labels(code).inc()
                 log.event("auth_refused", "a caller was not let in", logging.WARNING, code=code, client=caller)
-                raise Refusal(403, code, "Please use the gateway.", named)
-            return JSONResponse(await page(request), status, named)
+                raise Refusal(403, code, "Please use the gateway.", headers)
+            return JSONResponse(await handler(request), status, headers)
 
         return Route(path, guarded, methods=[method])
 
     async def order(self, request: Request) -> Any:
-        """A new workload, or the same one again."""
-        return await self._acceptance.take(await body_of(request), _client_of(request))
+        """Accept an order for a workload. Repeating an order has no further effect."""
+        return await self._acceptance.take(await body_of(request), _customer_name(request))
 
     async def workloads(self, request: Request) -> Any:
-        """All, or those with one status."""
-        status, found = request.query_params.get("status"), (await self._records.everything()).workloads.values()
-        return {"workloads": [one.model_dump(mode="json") for one in found if status in (None, one.status)]}
+        """List all workloads, or those with the status in the query."""
+        status = request.query_params.get("status")
+        snapshot = await self._records.everything()
+        matching = [workload for workload in snapshot.workloads.values() if status in (None, workload.status)]
+        return {"workloads": [workload.model_dump(mode="json") for workload in matching]}
 
     async def workload(self, request: Request) -> Any:
-        """One."""
+        """Return the record of one workload."""
         return (await self._records.workload(request.path_params["id"])).model_dump(mode="json")
 
     async def output(self, request: Request) -> Any:
-        """From the engine while it has the workload, else the end that was kept."""
-        workload, asked = await self._records.workload(request.path_params["id"]), request.query_params.get("tail", "")
-        node, lines = await self._records.node(workload.node_id), int(asked) if asked.isdecimal() else _USUAL_LINES
-        told = await self._agents.output(node, workload.id, lines) if node else None
-        told = told or {"logs": workload.logs.splitlines(), "truncated": bool(workload.logs)}
-        return {"workloadId": workload.id, "logs": told["logs"], "truncated": told["truncated"]}
+        """Return a workload's output from its server, or the tail stored in its record if the server cannot
+        provide it.
+        """
+        workload = await self._records.workload(request.path_params["id"])
+        node = await self._records.node(workload.node_id)
+        tail = request.query_params.get("tail", "")
+        lines = int(tail) if tail.isdecimal() else _DEFAULT_TAIL_LINES
+        output = await self._agents.output(node, workload.id, lines) if node else None
+        output = output or {"logs": workload.logs.splitlines(), "truncated": bool(workload.logs)}
+        return {"workloadId": workload.id, "logs": output["logs"], "truncated": output["truncated"]}
 
     async def wish(self, request: Request) -> Any:
-        """Stop, or start; a workload that has ended is tried again."""
-        wish = taken(Wish, await body_of(request)).desired_state
-        return (await self._fulfil(request.path_params["id"], wish)).model_dump(mode="json")
+        """Stop or start a workload. Starting one that has completed or failed runs it again."""
+        desired_state = taken(Wish, await body_of(request)).desired_state
+        return (await self._apply_desired_state(request.path_params["id"], desired_state)).model_dump(mode="json")
 
     async def remove(self, request: Request) -> Any:
-        """Its record goes when nothing else is left of it."""
+        """Mark a workload for deletion. Its record is deleted after its containers are gone."""
         name = request.path_params["id"]
         if sabotaged("delete-record-only"):
             await self._records.store.write({}, [(await self._records.workload(name)).key])
         else:
-            await self._fulfil(name, "Deleted")
+            await self._apply_desired_state(name, "Deleted")
         return {"workloadId": name, "status": "Deleting"}
 
-    async def _fulfil(self, workload_id: str, wish: str) -> Workload:
-        for _ in range(_TRIES):
+    async def _apply_desired_state(self, workload_id: str, desired_state: str) -> Workload:
+        """Store a workload's desired state, retrying on conflicts, notify its agent, and return the new record."""
+        for _ in range(_MAX_ATTEMPTS):
             old = await self._records.workload(workload_id)
-            new, node = _as_wished(old, wish), await self._records.node(old.node_id)
+            new, node = _with_desired_state(old, desired_state), await self._records.node(old.node_id)
             if await self._records.change(old, new):
                 if node and new is not old:
                     later(partial(self._agents.hand_over, node, new), 0)
@@ -137,13 +154,15 @@ class Pages:
         raise Away
 
     async def nodes(self, _request: Request) -> Any:
-        """All servers, with what is set aside on each."""
-        known, told = await self._records.everything(), []
-        for node in known.nodes.values():
-            own = taken_on(node, known.workloads.values())
-            told.append(node.model_dump(mode="json") | {"reservedCpu": own.cpu, "reservedMemory": own.memory})
-        return {"nodes": told}
+        """List all servers, with the CPU and memory reserved on each."""
+        snapshot, entries = await self._records.everything(), []
+        for node in snapshot.nodes.values():
+            reserved = taken_on(node, snapshot.workloads.values())
+            entries.append(
+                node.model_dump(mode="json") | {"reservedCpu": reserved.cpu, "reservedMemory": reserved.memory}
+            )
+        return {"nodes": entries}
 
     async def stats(self, _request: Request) -> Any:
-        """What was repaired."""
+        """Return the repair statistics."""
         return {"stats": await read_stats(self._records.store), "timestamp": now().isoformat(timespec="milliseconds")}

@@ -1,4 +1,4 @@
-"""Which server gets a workload."""
+"""Chooses the server for a workload."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -8,12 +8,12 @@ from ref_common.errors import Refusal
 from persys_cloud.orders import Order
 from persys_cloud.scheduler.records import ACTIVE, Everything, Node, Workload
 
-_DIGITS = 6  # of cores that count: sums of fractions are not exact
+_ROUNDING_DIGITS = 6  # sums of fractional cores are not exact
 
 
 @dataclass(frozen=True)
 class Taken:
-    """What is set aside on a server, whether it runs at the moment or not."""
+    """The resources that are reserved on a server, including those of workloads that are not running."""
 
     cpu: float
     memory: int
@@ -22,37 +22,41 @@ class Taken:
 
 
 def taken_on(node: Node, workloads: Iterable[Workload]) -> Taken:
-    """By all workloads that have this server."""
-    own = [one for one in workloads if one.node_id == node.node_id]
-    cpu = round(sum(one.resources.cpu_usage for one in own), _DIGITS)
-    ports = {port for one in own for port in one.host_ports}
-    return Taken(cpu, sum(one.resources.memory_usage for one in own), ports, len(own))
+    """Add up the resources of all workloads that are assigned to a server."""
+    assigned = [workload for workload in workloads if workload.node_id == node.node_id]
+    cpu = round(sum(workload.resources.cpu_usage for workload in assigned), _ROUNDING_DIGITS)
+    ports: set[str] = set()
+    for workload in assigned:
+        ports |= workload.host_ports
+    return Taken(cpu, sum(workload.resources.memory_usage for workload in assigned), ports, len(assigned))
 
 
-def _against(order: Order, node: Node, taken: Taken) -> list[str]:
+def _rejection_reasons(order: Order, node: Node, reserved: Taken) -> list[str]:
+    """Return the reasons why a server cannot take an order. The list is empty if it can."""
     reasons = {
         "inactive": node.status != ACTIVE,
         "label_mismatch": not order.labels.items() <= node.labels.items(),
-        "cpu_insufficient": round(taken.cpu + order.resources.cpu_usage, _DIGITS) > node.total_cpu,
-        "memory_insufficient": taken.memory + order.resources.memory_usage > node.total_memory,
-        "port_in_use": bool(order.host_ports & taken.ports),
+        "cpu_insufficient": round(reserved.cpu + order.resources.cpu_usage, _ROUNDING_DIGITS) > node.total_cpu,
+        "memory_insufficient": reserved.memory + order.resources.memory_usage > node.total_memory,
+        "port_in_use": bool(order.host_ports & reserved.ports),
     }
-    return [reason for reason, holds in reasons.items() if holds]
+    return [reason for reason, applies in reasons.items() if applies]
 
 
-def choose(order: Order, seen: Everything, how: str) -> tuple[Node, dict[str, list[str]]]:
-    """The emptiest server that fits, and what speaks against each server. Raises Refusal when none fits."""
-    if not seen.nodes:
+def choose(order: Order, snapshot: Everything, strategy: str) -> tuple[Node, dict[str, list[str]]]:
+    """Return the least loaded suitable server, and each server's rejection reasons. Raise `Refusal` if none fits."""
+    if not snapshot.nodes:
         raise Refusal(503, "no_nodes", "No server has registered yet. Please try again.")
-    taken = {name: taken_on(node, seen.workloads.values()) for name, node in seen.nodes.items()}
-    reasons = {name: _against(order, node, taken[name]) for name, node in sorted(seen.nodes.items())}
-    active = [name for name, against in reasons.items() if "inactive" not in against]
-    fitting = active[:1] if how == "first" else [name for name in active if not reasons[name]]
+    reserved = {name: taken_on(node, snapshot.workloads.values()) for name, node in snapshot.nodes.items()}
+    reasons = {name: _rejection_reasons(order, node, reserved[name]) for name, node in sorted(snapshot.nodes.items())}
+    active = [name for name, server_reasons in reasons.items() if "inactive" not in server_reasons]
+    fitting = active[:1] if strategy == "first" else [name for name in active if not reasons[name]]
     if not fitting:
         raise Refusal(409, "no_suitable_node", "No server offers what this workload needs.", reasons=reasons)
 
-    def fullness(name: str) -> tuple[float, int]:
-        node, own = seen.nodes[name], taken[name]
-        return own.cpu / (node.total_cpu or 1) + own.memory / (node.total_memory or 1), own.workloads
+    def utilisation(name: str) -> tuple[float, int]:
+        """Return a server's sort key: its reserved share of CPU plus memory, and then its number of workloads."""
+        node, usage = snapshot.nodes[name], reserved[name]
+        return usage.cpu / (node.total_cpu or 1) + usage.memory / (node.total_memory or 1), usage.workloads
 
-    return seen.nodes[min(fitting, key=fullness)], reasons
+    return snapshot.nodes[min(fitting, key=utilisation)], reasons

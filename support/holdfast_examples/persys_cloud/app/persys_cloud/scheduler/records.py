@@ -1,4 +1,4 @@
-"""Servers and workloads as the database has them. A record is only written over the revision that was read."""
+"""The database records of servers and workloads. Writes use optimistic locking on the revision that was read."""
 
 import hashlib
 import json
@@ -16,45 +16,45 @@ from persys_cloud.store import ABSENT, Entry, Store
 
 NODES, WORKLOADS, TOMBSTONES, PLACEMENT = "/nodes/", "/workloads/", "/tombstones/", "/prow/placement"
 ACTIVE, INACTIVE = "active", "Inactive"
-ENDED = ("Completed", "Failed", "Stopped")  # left only when a customer asks
+ENDED = ("Completed", "Failed", "Stopped")  # final, unless a customer requests a change
 Conditions = Mapping[str, int]  # key -> the revision that it must have
 
 
 def now() -> datetime:
-    """The time of this scheduler."""
+    """Return the current time in UTC."""
     return datetime.now(UTC)
 
 
 def age(moment: datetime) -> float:
-    """Seconds since then."""
+    """Return the seconds that have passed since `moment`."""
     return (now() - moment).total_seconds()
 
 
 class Record(Shape):
-    """Something in the database."""
+    """An object in the database, with the etcd revision at which it was last changed."""
 
     revision: int = Field(default=ABSENT, exclude=True)
 
     @classmethod
     def of(cls, entry: Entry) -> Self:
-        """As it was read."""
+        """Parse a record from an etcd entry, and keep the entry's revision."""
         return cls.model_validate_json(entry.value).model_copy(update={"revision": entry.revision})
 
     @property
     def key(self) -> str:
-        """Where it is stored."""
+        """The record's etcd key."""
         raise NotImplementedError
 
 
 class Heartbeat(Shape):
-    """What an agent sends again and again."""
+    """The message with which an agent periodically reports that it is alive."""
 
     node_id: Id
     timestamp: datetime
 
 
 class Registration(Heartbeat):
-    """What an agent says of its server: cores and megabytes."""
+    """The message with which an agent registers its server. The capacity is in CPU cores and megabytes."""
 
     ip_address: IPvAnyAddress
     agent_port: int = Field(gt=0, lt=2**16)
@@ -65,7 +65,7 @@ class Registration(Heartbeat):
 
 
 class Node(Record):
-    """One server. `last_timestamp` is that of its last message, in milliseconds of its own clock."""
+    """A server's record. `last_timestamp` is the time of its last message, in milliseconds on the server's clock."""
 
     node_id: str
     ip_address: str = ""
@@ -81,12 +81,12 @@ class Node(Record):
 
     @property
     def key(self) -> str:
-        """See Record."""
+        """The etcd key of the server's record."""
         return NODES + self.node_id
 
 
 class Workload(Order, Record):
-    """One order, and what has become of it."""
+    """A workload's record: the order, with its placement, status and repair history."""
 
     node_id: str = ""
     previous_node: str = ""
@@ -95,8 +95,8 @@ class Workload(Order, Record):
     status_updated_at: datetime = Field(default_factory=now)
     desired_state: Literal["Running", "Stopped", "Deleted"] = "Running"
     created_at: datetime = Field(default_factory=now)
-    handed_at: datetime = Field(default_factory=now)  # when its agent was last told something
-    lost_at: datetime | None = None  # when a loss was noticed that is not repaired yet
+    handed_at: datetime = Field(default_factory=now)  # when the last command was sent to its agent
+    lost_at: datetime | None = None  # when the failure that is still unrepaired was noticed
     has_run: bool = False
     exit_code: int | None = None
     logs: str = ""  # the end of its output, once it has ended
@@ -111,28 +111,28 @@ class Workload(Order, Record):
 
     @property
     def key(self) -> str:
-        """See Record."""
+        """The etcd key of the workload's record."""
         return WORKLOADS + self.id
 
     def changed(self, **fields: Any) -> Self:
-        """The same with other values."""
+        """Return a copy of the record with these fields replaced."""
         return self.model_copy(update=fields)
 
     def shown_as(self, status: str, reason: str, **fields: Any) -> Self:
-        """The same with another status; the moment is that at which it became so."""
+        """Return a copy of the record with this status. Its timestamp is updated only if the status differs."""
         moment = self.status_updated_at if status == self.status else now()
         return self.changed(status=status, status_reason=reason, status_updated_at=moment, **fields)
 
 
 def hash_of(order: Order) -> str:
-    """The same for orders with the same content."""
+    """Return a hash of an order's content, without its id."""
     content = json.dumps(order.model_dump(mode="json", exclude={"id"}), sort_keys=True)
     return hashlib.sha256(content.encode()).hexdigest()[:16]  # 64 bits
 
 
 @dataclass(frozen=True)
 class Everything:
-    """All records at one moment. `placement` changes with every workload that gets a server."""
+    """A consistent snapshot of all records. `placement` is a revision that changes whenever a workload is placed."""
 
     nodes: dict[str, Node]
     workloads: dict[str, Workload]
@@ -140,13 +140,13 @@ class Everything:
 
 
 class Records:
-    """Reads and writes them. Raises Away as the store does."""
+    """Reads and writes the records. Methods raise `Away` if the database is unavailable."""
 
     def __init__(self, store: Store, coordinated: bool) -> None:
         self.store, self.coordinated = store, coordinated
 
     async def everything(self) -> Everything:
-        """As it is now."""
+        """Read a consistent snapshot of all servers and workloads."""
         nodes, workloads, placement = await self.store.read(NODES, WORKLOADS, PLACEMENT)
         return Everything(
             {name: Node.of(entry) for name, entry in nodes.items()},
@@ -155,36 +155,44 @@ class Records:
         )
 
     async def node(self, node_id: str) -> Node | None:
-        """One server."""
+        """Return a server's record, or None if there is none."""
         entry = await self.store.get(NODES + node_id) if node_id else None
         return Node.of(entry) if entry else None
 
     async def find(self, workload_id: str) -> Workload | None:
-        """One workload."""
+        """Return a workload's record, or None if there is none."""
         entry = await self.store.get(WORKLOADS + workload_id)
         return Workload.of(entry) if entry else None
 
     async def workload(self, workload_id: str) -> Workload:
-        """One workload. Raises Refusal when there is none."""
-        if found := await self.find(workload_id):
-            return found
+        """Return a workload's record. Raise a 404 `Refusal` if there is none."""
+        if workload := await self.find(workload_id):
+            return workload
         raise Refusal(404, "not_found", "There is no such workload.")
 
-    async def save(self, record: Record, also: Conditions | None = None, placed: bool = False) -> bool:
-        """Whether it was written: nobody else has changed it, nor the keys of `also`. It has its new revision then."""
-        puts = {record.key: record.model_dump_json()} | ({PLACEMENT: record.key} if placed else {})
-        buried = [record.key.replace(WORKLOADS, TOMBSTONES)] if placed else []
-        at = {record.key: record.revision, **(also or {})} if self.coordinated else {}
-        revision = await self.store.write(puts, buried, at=at)
+    async def save(self, record: Record, conditions: Conditions | None = None, placed: bool = False) -> bool:
+        """Write a record and update its revision. Return False if it, or a key in `conditions`, has changed meanwhile.
+
+        Set `placed` when a workload gets a server: that invalidates concurrent placements, and deletes its tombstone.
+        """
+        puts = {record.key: record.model_dump_json()}
+        deletes = []
+        if placed:
+            puts[PLACEMENT] = record.key
+            deletes.append(record.key.replace(WORKLOADS, TOMBSTONES))
+        revisions = {record.key: record.revision, **(conditions or {})} if self.coordinated else {}
+        revision = await self.store.write(puts, deletes, if_revisions=revisions)
         record.revision = revision or record.revision
         return bool(revision)
 
-    async def change(self, old: Workload, new: Workload, also: Conditions | None = None, placed: bool = False) -> bool:
-        """The same for a workload, which is only written when something is different."""
+    async def change(
+        self, old: Workload, new: Workload, conditions: Conditions | None = None, placed: bool = False
+    ) -> bool:
+        """Save a workload if it differs from `old`, and log any change of status. Return False on a write conflict."""
         if new == old:
             return True
-        saved = await self.save(new, also, placed)
+        saved = await self.save(new, conditions, placed)
         if saved and new.status != old.status:
-            between = {"from": old.status, "to": new.status}
-            log.event("state_changed", f"a workload is {new.status}", workload_id=new.id, **between)
+            transition = {"from": old.status, "to": new.status}
+            log.event("state_changed", f"a workload is {new.status}", workload_id=new.id, **transition)
         return saved

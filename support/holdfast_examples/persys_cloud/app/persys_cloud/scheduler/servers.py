@@ -1,4 +1,4 @@
-"""Servers come by registering, and count as lost when their heartbeats stay out."""
+"""Tracks the servers. They join by registering, and become inactive when their heartbeats stop."""
 
 import json
 import logging
@@ -19,43 +19,51 @@ from persys_cloud.web import body_of
 
 
 class Servers:
-    """The two pages for agents, and the leader's look at who has fallen silent."""
+    """Handles the agents' registrations and heartbeats, and detects the servers whose heartbeats have stopped."""
 
     def __init__(
-        self, settings: Scheduler, records: Records, signed: signatures.Signatures, leader: Leadership
+        self, settings: Scheduler, records: Records, signer: signatures.Signatures, leader: Leadership
     ) -> None:
-        self._settings, self._records, self._signed, self._leader = settings, records, signed, leader
+        self._settings, self._records, self._signer, self._leader = settings, records, signer, leader
 
     async def register(self, request: Request) -> Response:
-        """A server says what it is, also one that was known before."""
-        told, signed_at = await self._believed(request, Registration)
-        known = await self._records.node(told["nodeId"])
-        node = Node.model_validate({"revision": known.revision if known else ABSENT, **told})
-        answer = await self._heard(node, known, signed_at)
+        """Register a server, or replace the record of one that has registered before."""
+        fields, signed_at = await self._authenticate(request, Registration)
+        stored = await self._records.node(fields["nodeId"])
+        node = Node.model_validate({"revision": stored.revision if stored else ABSENT, **fields})
+        response = await self._mark_alive(node, stored, signed_at)
         log.event("node_registered", "a server has registered", node_id=node.node_id)
-        return answer
+        return response
 
     async def heartbeat(self, request: Request) -> Response:
-        """A server says that it is still there."""
-        told, signed_at = await self._believed(request, Heartbeat)
-        if not (known := await self._records.node(told["nodeId"])):
+        """Record a registered server's heartbeat."""
+        fields, signed_at = await self._authenticate(request, Heartbeat)
+        stored = await self._records.node(fields["nodeId"])
+        if not stored:
             raise Refusal(404, "unknown_node", "This server has not registered.")
-        return await self._heard(known, known, signed_at)
+        return await self._mark_alive(stored, stored, signed_at)
 
-    async def _believed(self, request: Request, shape: type[Heartbeat]) -> tuple[dict[str, Any], int | None]:
-        """The fields of a message that are kept, and when it was signed. Raises Refusal."""
+    async def _authenticate(self, request: Request, model: type[Heartbeat]) -> tuple[dict[str, Any], int | None]:
+        """Verify and parse an agent's message, or raise `Refusal`.
+
+        Return the fields to store, and the signature's timestamp in milliseconds (None if the checks are off).
+        """
         body = await body_of(request)
         if not self._settings.registration_checks:
             return {name: value for name, value in json.loads(body).items() if name != "timestamp"}, None
-        stamp = self._signed.check(request, body)
-        message = taken(shape, body)
+        stamp = self._signer.check(request, body)
+        message = taken(model, body)
         if message.node_id != stamp.sender:
             raise signatures.refusal("auth_sender")
         return message.model_dump(mode="json", exclude={"timestamp"}), int(stamp.timestamp)
 
-    async def _heard(self, node: Node, known: Node | None, signed_at: int | None) -> Response:
-        """Each message must be later than the one before: so schedulers need no common list of those that came."""
-        if known and signed_at and signed_at <= known.last_timestamp and self._settings.replay_check:
+    async def _mark_alive(self, node: Node, stored: Node | None, signed_at: int | None) -> Response:
+        """Save a server as active, and return the response to its agent.
+
+        Each message must be newer than the previous one. That prevents replays without a nonce list shared by all
+        schedulers.
+        """
+        if stored and signed_at and signed_at <= stored.last_timestamp and self._settings.replay_check:
             raise signatures.refusal("auth_replayed")
         alive = {"status": ACTIVE, "inactive_since": None, "last_heartbeat": now(), "last_timestamp": signed_at or 0}
         if not await self._records.save(node.model_copy(update=alive)):
@@ -64,12 +72,14 @@ class Servers:
         return JSONResponse({"nodeId": node.node_id, "status": ACTIVE, "heartbeatIntervalSeconds": interval})
 
     async def check(self) -> None:
-        """Mark those that are silent, forget those that have been so for long, and keep the names in DNS true."""
+        """As the leader, mark servers without heartbeats as inactive, delete long-inactive empty ones, and
+        update DNS.
+        """
         if not self._leader.leads:
             return
-        seen, settings, store = await self._records.everything(), self._settings, self._records.store
-        used = {one.node_id for one in seen.workloads.values()}
-        for node in seen.nodes.values():
+        snapshot, settings, store = await self._records.everything(), self._settings, self._records.store
+        used = {workload.node_id for workload in snapshot.workloads.values()}
+        for node in snapshot.nodes.values():
             silent_s = min(age(node.last_heartbeat), self._leader.watching_s)
             if node.status == ACTIVE and silent_s > settings.node_lost_after_s:
                 lost = node.model_copy(update={"status": INACTIVE, "inactive_since": now()})
@@ -80,14 +90,18 @@ class Servers:
                 and age(node.inactive_since) > settings.node_forget_after_s
                 and node.node_id not in used
             ):
-                await store.write({}, [node.key], at={node.key: node.revision, **self._leader.condition})
-        await self._name([node for node in seen.nodes.values() if node.status == ACTIVE])
+                await store.write({}, [node.key], if_revisions={node.key: node.revision, **self._leader.condition})
+        await self._sync_dns_entries([node for node in snapshot.nodes.values() if node.status == ACTIVE])
 
-    async def _name(self, active: list[Node]) -> None:
-        """The entries with a port are those of schedulers."""
-        folder, ttl = f"{self._settings.names}/", self._settings.announce_ttl_s
-        (entries,) = await self._records.store.read(folder)
-        present = {folder + name: one.value for name, one in entries.items() if "port" not in json.loads(one.value)}
-        wanted = {folder + node.node_id: json.dumps({"host": node.ip_address, "ttl": ttl}) for node in active}
-        if present != wanted:
-            await self._records.store.write(wanted, present.keys() - wanted.keys(), at=self._leader.condition)
+    async def _sync_dns_entries(self, active: list[Node]) -> None:
+        """Make the servers' DNS entries match the active servers. Entries with a port belong to schedulers,
+        and stay.
+        """
+        prefix, ttl = f"{self._settings.names}/", self._settings.announce_ttl_s
+        (entries,) = await self._records.store.read(prefix)
+        current = {
+            prefix + name: entry.value for name, entry in entries.items() if "port" not in json.loads(entry.value)
+        }
+        wanted = {prefix + node.node_id: json.dumps({"host": node.ip_address, "ttl": ttl}) for node in active}
+        if current != wanted:
+            await self._records.store.write(wanted, current.keys() - wanted.keys(), if_revisions=self._leader.condition)
