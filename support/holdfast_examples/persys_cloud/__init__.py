@@ -1,1 +1,1 @@
-"""The example system persys-cloud."""
+"""The example system persys-cloud: a small container cloud, with its manifests, binding, sabotages and tests."""

@@ -7,6 +7,6 @@ wait_for:
   - Deployment/prow-scheduler
   - StatefulSet/persys-agent
   - Deployment/api-gateway
-switches:                          # of sabotages: words in the setting SABOTAGE, and who reads it at start
+switches:                          # for sabotages: the ConfigMap with SABOTAGE, and the workloads that read it at startup
   configmap: persys-cloud-settings
   read_by: [Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]

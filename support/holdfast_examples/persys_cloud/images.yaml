@@ -1,4 +1,4 @@
-# The image of the reference system; etcd and CoreDNS are those that the platform brings.
+# The example's image. The test platform provides the images of etcd and CoreDNS.
 - names: [docker.io/holdfast/persys-cloud:1]
   containerfile: images/Containerfile
   files:

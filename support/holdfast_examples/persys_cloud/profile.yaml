@@ -1,5 +1,5 @@
-# The cloud under test, described for the suite. A real deployment gets a copy of this file with its own values.
-# What each key means: support/docs/profile-reference.md, and for `own` the README.md beside this file.
+# Describes the cloud under test to holdfast. For a real installation, copy this file and change its values.
+# support/docs/profile-reference.md explains the keys, and the README.md in this folder those of `own`.
 promises: [persys-cloud]
 cluster: {namespace: persys-cloud}
 workloads:

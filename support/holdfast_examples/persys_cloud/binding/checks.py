@@ -1,4 +1,4 @@
-"""The form that the cloud's checks share: a look, what speaks against it, and the moment from which time counts."""
+"""Assertions that poll for a list of problems, and the start time from which their limits are measured."""
 
 from __future__ import annotations
 
@@ -11,56 +11,72 @@ from holdfast import ComplaintMatcher, ScenarioFaults, World, expect, throughout
 from holdfast.plugin.traffic import Incident
 from holdfast_examples.common.binding.waiting import poll_every
 
-_PAUSE = poll_every(0.4)  # seconds: the platform itself looks every second
-_EVERY_S = 1.0  # seconds between two looks at what must stay as it is
+_POLL_PAUSE = poll_every(0.4)  # seconds; the platform itself polls once a second
+_STABILITY_POLL_S = 1.0  # between polls of a state that must not change
 
 
 @dataclass(frozen=True, slots=True)
 class Since:
-    """When the last thing happened that the scenario has done, on the suite's clock."""
+    """The `time.monotonic()` of the scenario's latest action, from which time limits are measured."""
 
     at: float
 
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """What is promised, and what the owner reads when it is broken."""
+    """An assertion that a list of problems is empty. It holds the expected state and the failure's headline."""
 
     promise: str
     broken: str
 
     def now(self, complaints: Iterable[str]) -> None:
-        """Raises Broken when there are any."""
-        expect(list(complaints), _none(self.promise), self.broken)
+        """Raise Broken if `complaints` contains any problem."""
+        expect(list(complaints), _has_no_problems(self.promise), self.broken)
 
-    def within(self, world: World, limit: float, look: Callable[[], Iterable[str]], lasting: float = 0.0) -> None:
-        """Raises Broken unless a look finds no complaint, `limit` seconds after the last thing that happened."""
+    def within(
+        self, world: World, limit: float, find_problems: Callable[[], Iterable[str]], lasting: float = 0.0
+    ) -> None:
+        """Poll until there are no problems. Raise Broken if some remain `limit` seconds after the latest action.
+
+        `lasting` is the number of seconds for which the result must then stay free of problems.
+        """
         since = world.things.find(Since)
-        left = max(0.0, limit - (time.monotonic() - since.at)) if since else float(limit)
-        matcher = _none(f"{self.promise}, within {limit:g} s")
-        world.eventually(lambda _: list(look()), matcher, left, self.broken, lasting=lasting, pause=_PAUSE)
+        remaining_s = max(0.0, limit - (time.monotonic() - since.at)) if since else float(limit)
+        matcher = _has_no_problems(f"{self.promise}, within {limit:g} s")
+        world.eventually(
+            lambda _: list(find_problems()), matcher, remaining_s, self.broken, lasting=lasting, pause=_POLL_PAUSE
+        )
 
-    def soon(self, world: World, look: Callable[[], Iterable[str]], patience: float = 0.0) -> None:
-        """The same where no time is promised: from now on, as long as the machinery may take."""
-        matcher, within = _none(self.promise), world.suite.limits.at_rest + patience
-        world.eventually(lambda _: list(look()), matcher, within, self.broken, pause=_PAUSE)
+    def soon(self, world: World, find_problems: Callable[[], Iterable[str]], extra_s: float = 0.0) -> None:
+        """Poll until there are no problems, or raise Broken after the default timeout plus `extra_s` seconds.
 
-    def during(self, span: float, look: Callable[[], Iterable[str]]) -> None:
-        """Raises Broken at the first complaint of so many seconds."""
-        throughout(lambda _: list(look()), _none(self.promise), span, self.broken, every=_EVERY_S)
+        Use this where the promise has no time limit.
+        """
+        matcher, timeout_s = _has_no_problems(self.promise), world.suite.limits.at_rest + extra_s
+        world.eventually(lambda _: list(find_problems()), matcher, timeout_s, self.broken, pause=_POLL_PAUSE)
+
+    def during(self, span: float, find_problems: Callable[[], Iterable[str]]) -> None:
+        """Poll for `span` seconds, and raise Broken at the first problem."""
+        throughout(
+            lambda _: list(find_problems()), _has_no_problems(self.promise), span, self.broken, every=_STABILITY_POLL_S
+        )
 
 
-def _none(promise: str) -> ComplaintMatcher[list[str]]:
+def _has_no_problems(promise: str) -> ComplaintMatcher[list[str]]:
+    """Return a matcher for an empty list of problems. `promise` describes the expected state."""
     return without_complaints(promise, list)
 
 
 def count_from_now(world: World) -> None:
-    """The next limits count from this moment."""
+    """Make later steps measure their time limits from now."""
     world.things.put(Since(time.monotonic()))
 
 
 def count_from_the_end(world: World) -> None:
-    """Ends the failure that lasts; the next limits count from then. One that customers watch has its whole time."""
+    """Wait for the active fault to end, and make later steps measure their time limits from then.
+
+    A fault that was injected under traffic runs for its full duration.
+    """
     incident = world.find_incident(Incident)
     if incident:
         incident.await_end()
@@ -70,5 +86,5 @@ def count_from_the_end(world: World) -> None:
 
 
 def moment_of(text: object) -> float:
-    """A moment as records and logs write it, in seconds of the wall clock."""
+    """Convert an ISO 8601 timestamp from a record or a log line to Unix time."""
     return datetime.fromisoformat(str(text)).timestamp()

@@ -1,4 +1,4 @@
-"""One scenario's view of the cloud: the ways into it and past it, and what the scenario has ordered there."""
+"""One scenario's access to the cloud: its endpoints, database and container engines, and the orders placed so far."""
 
 from __future__ import annotations
 
@@ -27,15 +27,16 @@ from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS, Rec
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, GATEWAY, GITHUB, SCHEDULER, Own
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S, Request, TlsEndpoint
 
-OURS, STAND_IN = "hf-", "t-"  # how the ids of the suite's workloads begin, and those of its servers
+OURS = "hf-"  # id prefix of holdfast's workloads
+STAND_IN = "t-"  # id prefix of holdfast's fake servers
 RUNNING, STOPPED, COMPLETED, FAILED, GONE = "Running", "Stopped", "Completed", "Failed", "gone"
-GONE_ASTRAY = "the gateway goes on calling a scheduler that is gone"
-_FORGOTTEN_S = 3600.0  # after so long a workload of the suite belongs to a run that was killed
-_AT_ONCE = 8  # requests at the same time where nobody waits for them
-_REMOVAL_S = 120.0  # for the most that a scenario orders, on a busy machine
-_REMOVED = Check("no workload of the scenario left", "What a customer has ordered cannot be removed")
-# Routes that only the example has -> their doors.
-_ROUTES = {
+GONE_ASTRAY = "the gateway keeps calling a scheduler that no longer exists"
+_ABANDONED_AFTER_S = 3600.0  # an older test workload must belong to a run that was killed
+_CLEAN_UP_CONCURRENCY = 8
+_REMOVAL_S = 120.0  # enough for the largest scenario on a busy node
+_REMOVED = Check("all of the scenario's workloads removed", "The test workloads could not be removed")
+# Route that only the example has -> the key in the profile's `own` that enables it.
+_OPTIONAL_ROUTES = {
     re.compile(r"/workloads/(?!schedule$)[^/]+"): "workload_routes",
     re.compile(r"/workloads/[^/]+/desired-state"): "stop_and_start",
     re.compile(r"/workloads/[^/]+/logs.*"): "output",
@@ -45,256 +46,285 @@ _ROUTES = {
 
 @dataclass(slots=True)
 class Order:
-    """One order, and what is to become of it."""
+    """A customer's request to run a workload, with its expected outcome and the responses so far."""
 
     body: dict[str, Any]
     goal: str = RUNNING
     services: int = 1
-    pages: Sequence[tuple[int, str, str]] = ()  # port, path, and words that it must show
-    exit_code: int | None = None  # with which it ends
-    cause: str = ""  # what the reason names when it fails
-    fetched_by: str = ""  # what tells its clones from others at the stand-in for GitHub
-    slow: bool = False  # whether it takes so long to start that its progress must be shown
-    hit: bool = False  # whether something was done to it on purpose
-    restarted: bool = False  # whether the customer has started it again
-    stored_at: int = 0  # a revision at which it had a record, once it was removed
-    first_on: str = ""  # the server that its record named at the first look
+    pages: Sequence[tuple[int, str, str]] = ()  # (port, path, expected text)
+    exit_code: int | None = None
+    cause: str = ""  # text that the status reason must contain if the workload fails
+    fetched_by: str = ""  # URL segment that identifies this order's clones at the GitHub stub
+    slow: bool = False  # starts so slowly that the status must show its progress
+    hit: bool = False  # the scenario has disrupted it on purpose
+    restarted: bool = False  # by the customer
+    stored_at: int = 0  # of a removed workload: an etcd revision at which its record still existed
+    first_on: str = ""  # the server in its record when that was first read
     answers: list[HttpResponse] = field(default_factory=list)
 
     @property
     def id(self) -> str:
-        """By which the platform knows it."""
+        """The id of the ordered workload."""
         return str(self.body["id"])
 
     @property
     def server(self) -> str:
-        """Where the first answer has placed it; where that names no server, the first record."""
+        """The server that the workload was first placed on, from the first response or else from its record."""
         return str(self.answers[0].json_field("nodeId") or self.first_on)
 
 
 class Cloud(Installation):
-    """The system under test as one scenario uses it."""
+    """The Persys Cloud installation under test, with the state of one scenario."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     version_setting = "SERVICE_VERSION"
-    calm_s = 0.5  # two looks: the removal of the scenario's workloads follows, which takes seconds and needs every part
+    calm_s = 0.5  # two polls suffice: removing the workloads afterwards takes seconds and needs every component
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
-        self.orders: list[Order] = []  # all that were accepted
-        self.meant: Sequence[Order] = ()  # those that "it" and "they" stand for
-        self.answers: list[HttpResponse] = []  # all that gateway, schedulers and agents have given
-        self.server = ""  # that "this server" stands for
-        self._world, self._numbers, self._started = world, itertools.count(1), time.monotonic()
-        self._ports: set[int] = set()
+        self.orders: list[Order] = []  # accepted orders only
+        self.meant: Sequence[Order] = ()  # what steps call "the workload" or "the web servers"
+        self.answers: list[HttpResponse] = []  # from gateways, schedulers and agents
+        self.server = ""  # what steps call "this server"
+        self._world, self._id_counter, self._started = world, itertools.count(1), time.monotonic()
+        self._used_ports: set[int] = set()
 
     @cached_property
     def own(self) -> Own:
-        """What the profile says of the cloud alone."""
+        """The settings specific to Persys Cloud, from the profile's `own` section."""
         return Own.model_validate(self.profile.own)
 
     @property
     def ready_page(self) -> str:  # type: ignore[override]
-        """See Installation."""
+        """The path of the application's readiness endpoint."""
         return self.profile.entry(self.application).health or "/readyz"
 
     def reason(self, text: str) -> RejectionReason:
-        """See Installation."""
-        if (known := super().reason(text)).json_fields:
+        """Return the response expected for the rejection reason that a step names.
+
+        Skip the scenario if that needs JSON fields that this installation does not send.
+        """
+        reason = super().reason(text)
+        if reason.json_fields:
             demand_open(self.profile, "answer_fields")
-        return known
+        return reason
 
     @property
     def it(self) -> Order:
-        """The workload that the scenario speaks of. Raises Unknown when there is none."""
+        """The order that steps call "the workload". Raises Unknown if there is none."""
         if not self.meant:
-            raise Unknown("no order has been accepted that the sentence could speak of")
+            raise Unknown("this step needs a workload, but no order has been accepted")
         return self.meant[0]
 
     # Names and time.
 
     @cached_property
     def prefix(self) -> str:
-        """How the id of everything begins that this scenario orders; all of it is removed afterwards."""
-        demand_open(self.profile, "example_servers")  # elsewhere nothing could be watched, or removed for sure
-        prefix = f"{OURS}{secrets.token_hex(4)}-"  # eight digits: no two scenarios share them
+        """The random id prefix of this scenario's workloads. Its first use registers the clean-up that removes them.
+
+        Once per run, it also removes old workloads that killed runs have left behind.
+        """
+        demand_open(self.profile, "example_servers")  # on other servers, workloads cannot be watched or safely removed
+        prefix = f"{OURS}{secrets.token_hex(4)}-"
         if self.own.workload_routes and self._suite.once.first("remove the workloads of runs that were killed"):
             for name, record in self.records.read(WORKLOADS + OURS).items():
-                if self.now() - moment_of(record["createdAt"]) > _FORGOTTEN_S:
+                if self.now() - moment_of(record["createdAt"]) > _ABANDONED_AFTER_S:
                     self.ask(self.schedulers.to("DELETE", f"/workloads/{name}"))
-            self.left_data.swept("workloads", _FORGOTTEN_S)
-        remedy = "They keep running until a later run that orders one finds them an hour old, or you delete them."
-        left = Leftover("the cloud", "workloads", prefix, remedy)
-        self.left_data.removed_by("remove what customers have ordered", lambda: self._remove(prefix), left)
+            self.left_data.swept("workloads", _ABANDONED_AFTER_S)
+        remedy = "Delete them, or a later run that orders workloads will remove them once they are an hour old."
+        leftover = Leftover("the cloud", "workloads", prefix, remedy)
+        self.left_data.removed_by("remove the test workloads", lambda: self._remove_test_workloads(prefix), leftover)
         return prefix
 
     def new_id(self) -> str:
-        """For one workload; none is the beginning of another."""
-        return f"{self.prefix}{next(self._numbers):04d}"
+        """Return a new workload id. Ids are zero-padded, so that none is a prefix of another."""
+        return f"{self.prefix}{next(self._id_counter):04d}"
 
     def new_port(self) -> int:
-        """A port of a server, at random among thousands: scenarios that run beside each other do not meet."""
-        free = [port for port in range(self.own.first_port, self.own.last_port + 1) if port not in self._ports]
-        self._ports.add(port := secrets.choice(free))
+        """Return a host port that this scenario has not used. It is random, so parallel scenarios rarely collide."""
+        free = [port for port in range(self.own.first_port, self.own.last_port + 1) if port not in self._used_ports]
+        port = secrets.choice(free)
+        self._used_ports.add(port)
         return port
 
     def now(self) -> float:
-        """The cluster's wall clock, in seconds."""
-        return time.monotonic() + self._clock_ahead
+        """Return the current Unix time on the cluster's clock."""
+        return time.monotonic() + self._clock_offset
 
     @property
     def started(self) -> float:
-        """When the scenario began, on that clock."""
-        return self._started + self._clock_ahead
+        """The Unix time at which the scenario began, on the cluster's clock."""
+        return self._started + self._clock_offset
 
     @cached_property
-    def _clock_ahead(self) -> float:
+    def _clock_offset(self) -> float:
+        """The seconds to add to `time.monotonic()` to get the cluster's Unix time."""
         return self.cluster.timestamp() - time.monotonic()
 
-    # Ways.
+    # Endpoints and requests.
 
     def certificate(self, secret: str) -> dict[str, str]:
-        """What somebody shows who has this Secret."""
+        """Return the `certificate` and `key` from a TLS Secret."""
         return {"certificate": self.secret(f"{secret}/tls.crt"), "key": self.secret(f"{secret}/tls.key")}
 
     def demanding(self, name: str) -> dict[str, str]:
-        """What a caller demands of a part: this name, in a certificate of the platform."""
+        """Return TLS options that require a server certificate for `name`, signed by the platform's CA."""
         return {"authority": self.secret(self.own.authority), "name": name}
 
     @cached_property
     def gateway(self) -> TlsEndpoint:
-        """Any gateway, as a customer reaches it."""
+        """The endpoint of the gateways' Service, with a customer's client certificate."""
         tls = self.certificate(self.own.customer_certificate) | self.demanding(self.own.gateway_name)
-        return TlsEndpoint(self._inside(os.environ.get("API_GATEWAY_URL") or self.profile.site.url), tls)
+        return TlsEndpoint(self._qualify_host(os.environ.get("API_GATEWAY_URL") or self.profile.site.url), tls)
 
     @cached_property
     def schedulers(self) -> TlsEndpoint:
-        """Any scheduler, as an operator reaches it."""
+        """The endpoint of the schedulers' Service, with an operator's client certificate."""
         tls = self.certificate(self.own.operator_certificate) | self.demanding(self.own.scheduler_name)
-        return TlsEndpoint(self._inside(os.environ.get("PROW_SCHEDULER_URL") or self.own.scheduler), tls)
+        return TlsEndpoint(self._qualify_host(os.environ.get("PROW_SCHEDULER_URL") or self.own.scheduler), tls)
 
     def secure(self, part: str, address: str) -> TlsEndpoint:
-        """The same to one instance of the gateway or of the scheduler."""
-        way = self.gateway if part == GATEWAY else self.schedulers
-        return TlsEndpoint(f"https://{address}:{urlsplit(way.base).port}", way.tls)
+        """Return the HTTPS endpoint of the gateway or scheduler pod at this IP address."""
+        service = self.gateway if part == GATEWAY else self.schedulers
+        return TlsEndpoint(f"https://{address}:{urlsplit(service.base).port}", service.tls)
 
     def plain(self, part: str, pod: Pod | None = None) -> TlsEndpoint:
-        """The port without TLS: of one instance, or of whichever its Service chooses."""
+        """Return the plain HTTP endpoint of a component's pod, or of its Service if no pod is given."""
         return TlsEndpoint(f"http://{pod.ip}:{self.profile.entry(part).port}" if pod else self.service(part).base)
 
-    def _inside(self, url: str) -> str:
+    def _qualify_host(self, url: str) -> str:
+        """Return the URL with the namespace appended to its host, if that is a bare Service name."""
         host = urlsplit(url).hostname or ""
         return url if "." in host else url.replace(f"//{host}", f"//{host}.{self.namespace}")
 
-    def ask_all(self, requests: Sequence[Request], at_once: int = 0, within: float = ANSWER_S) -> list[HttpResponse]:
-        """So many at the same time, or all of them; whatever happens is an answer."""
-        paths = {one.call.path for one in requests}
-        demand_open(self.profile, *(door for route, door in _ROUTES.items() if any(map(route.fullmatch, paths))))
-        came = tls_requests.send(self, requests, at_once, within)
-        self.answers += came
-        return came
+    def ask_all(
+        self, requests: Sequence[Request], concurrency: int = 0, within: float = ANSWER_S
+    ) -> list[HttpResponse]:
+        """Send the requests, and record and return their responses. Network errors are returned as responses too.
+
+        A `concurrency` of 0 sends all at once. The scenario is skipped if the installation lacks one of the routes.
+        """
+        paths = {request.call.path for request in requests}
+        for route, profile_key in _OPTIONAL_ROUTES.items():
+            if any(route.fullmatch(path) for path in paths):
+                demand_open(self.profile, profile_key)
+        responses = tls_requests.send(self, requests, concurrency, within)
+        self.answers += responses
+        return responses
 
     def ask(self, request: Request) -> HttpResponse:
-        """One of them."""
+        """Send one request, and record and return its response."""
         return self.ask_all([request])[0]
 
     def shown(self, path: str, name: str) -> Any:
-        """What the gateway shows on a page under a name. Raises Unknown when it does not."""
-        answer = self.ask(self.gateway.to("GET", path))
-        if answer.json_field(name) is None:
-            raise Unknown(f"the gateway does not tell: {answer}")
-        return answer.json_field(name)
+        """GET a path from the gateway, and return the JSON field `name`. Raise Unknown if it is missing."""
+        response = self.ask(self.gateway.to("GET", path))
+        if response.json_field(name) is None:
+            raise Unknown(f"the gateway's response has no field {name!r}: {response}")
+        return response.json_field(name)
 
     def aside(self, request: Request) -> HttpResponse:
-        """A request to a witness, whose answer no customer ever gets."""
+        """Send a request without recording its response. Use this for internal endpoints that customers never see."""
         return tls_requests.send(self, [request], 1, ANSWER_S)[0]
 
-    # Witnesses.
+    # Direct access to the platform's state.
 
     @cached_property
     def records(self) -> Records:
-        """The platform's database."""
+        """A client for the platform's etcd database."""
         return Records(lambda path, body: self.aside(self.plain(DATABASE).to("POST", path, body)))
 
     @cached_property
     def engines(self) -> Engines:
-        """The container engines."""
+        """A client for the container engines of all servers."""
         demand_open(self.profile, "example_servers")
         return Engines(self, self.own)
 
-    def calls_at_github(self, about: str) -> list[str]:
-        """The paths that the stand-in was asked for, where this text is in the path or the request's number."""
+    def calls_at_github(self, marker: str) -> list[str]:
+        """Return the paths of the requests to the GitHub stub that have `marker` in their path or request ID."""
         demand_open(self.profile, "repositories")
-        answer = self.aside(self.plain(GITHUB).to("GET", f"/_calls?about={about}"))
-        if answer.json_field("calls") is None:
-            raise Unknown(f"the stand-in for GitHub does not tell who has called: {answer}")
-        return list(answer.json_field("calls"))
+        response = self.aside(self.plain(GITHUB).to("GET", f"/_calls?about={marker}"))
+        if response.json_field("calls") is None:
+            raise Unknown(f"the GitHub stub did not return its request log: {response}")
+        return list(response.json_field("calls"))
 
     def log_of(self, part: str) -> str:
-        """What the instances of a part have written since the scenario began, and a moment before."""
+        """Return the logs of a component's pods, from just before the scenario began."""
         container, seconds = self.profile.entry(part).container, math.ceil(time.monotonic() - self._started) + 1
         pods = [pod for pod in self.parts.pods(part) if pod.ip and not pod.leaving]
         return "\n".join(self.cluster.logs(self.namespace, pod.name, container, since_s=seconds) for pod in pods)
 
     def lines(self, part: str, **fields: object) -> list[Record]:
-        """The lines of that time that have these fields, in the order of their moments."""
+        """Return a component's JSON log lines from this scenario that have the given field values, oldest first."""
         demand_open(self.profile, "cloud_telemetry")
-        told = (line for line in telemetry.json_lines(self.log_of(part)) if fields.items() <= line.items())
-        return sorted(
-            (line for line in told if moment_of(line["ts"]) >= self.started), key=lambda line: str(line["ts"])
-        )
+        matching = []
+        for line in telemetry.json_lines(self.log_of(part)):
+            if fields.items() <= line.items() and moment_of(line["ts"]) >= self.started:
+                matching.append(line)
+        return sorted(matching, key=lambda line: str(line["ts"]))
 
     def servers(self) -> dict[str, Record]:
-        """The servers as customers see them, without those that scenarios have made up."""
-        return {one["nodeId"]: one for one in self.shown("/nodes", "nodes") if not one["nodeId"].startswith(STAND_IN)}
+        """Return the servers that the gateway lists, by name, without holdfast's fake servers."""
+        return {
+            node["nodeId"]: node for node in self.shown("/nodes", "nodes") if not node["nodeId"].startswith(STAND_IN)
+        }
 
     def status_pages(self, part: str) -> Mapping[str, HttpResponse]:
-        """What each ready gateway or scheduler says of itself."""
+        """Return the /health response of each ready gateway or scheduler pod, by pod name."""
         pods = self.parts.ready_pods(part)
-        asked = [(self.secure(part, pod.ip) if part == GATEWAY else self.plain(part, pod)) for pod in pods]
-        answers = self.ask_all([way.to("GET", "/health") for way in asked])
-        return {pod.name: answer for pod, answer in zip(pods, answers, strict=True)}
+        endpoints = [(self.secure(part, pod.ip) if part == GATEWAY else self.plain(part, pod)) for pod in pods]
+        responses = self.ask_all([endpoint.to("GET", "/health") for endpoint in endpoints])
+        return {pod.name: response for pod, response in zip(pods, responses, strict=True)}
 
-    # What the components ask of a system.
+    # Health checks and clean-up.
 
     def unserved(self) -> list[str]:
-        """See Installation: a gateway without service discovery, and a server that the schedulers do not know."""
+        """Return the problems that readiness does not show: failed service discovery, and wrongly listed servers."""
         try:
-            return [*self.astray(), *(self._unknown_servers() if self.own.example_servers else ())]
+            problems = list(self.astray())
+            if self.own.example_servers:
+                problems.extend(self._registration_problems())
         except Unknown as unknown:
             return [str(unknown)]
+        return problems
 
     def astray(self) -> Iterator[str]:
-        """Which gateway does not use a scheduler that is there, found by service discovery; as far as it tells."""
+        """Yield a problem for each gateway that reports it does not use a ready scheduler from service discovery."""
         if not self.own.status_pages:
             return
-        there = {pod.ip for pod in self.parts.ready_pods(SCHEDULER)}
+        scheduler_ips = {pod.ip for pod in self.parts.ready_pods(SCHEDULER)}
         for name, page in self.status_pages(GATEWAY).items():
             if page.json_field("source") != "discovery":
                 yield f"{name} does not use service discovery ({page.json_field('discoveryError') or page})"
-            elif str(page.json_field("prow_scheduler")).partition(":")[0] not in there:
+            elif str(page.json_field("prow_scheduler")).partition(":")[0] not in scheduler_ips:
                 yield f"{GONE_ASTRAY} ({name})"
 
-    def _unknown_servers(self) -> Iterator[str]:
+    def _registration_problems(self) -> Iterator[str]:
+        """Yield a problem for each mismatch between the ready agent pods and the active servers in the database."""
         nodes = self.records.read(NODES).items()
-        active = {(name, one["ipAddress"]) for name, one in nodes if one["status"] == "active"}
-        there = {(pod.name, pod.ip) for pod in self.parts.ready_pods(AGENT)}
-        yield from (f"the server {name} is not active" for name, _ in sorted(there - active))
-        yield from (
-            f"{name} is gone and counts as active"
-            for name, _ in sorted(active - there)
-            if not name.startswith(STAND_IN)
-        )
+        active = {(name, node["ipAddress"]) for name, node in nodes if node["status"] == "active"}
+        ready = {(pod.name, pod.ip) for pod in self.parts.ready_pods(AGENT)}
+        for name, _ in sorted(ready - active):
+            yield f"the server {name} is ready, but is not registered as active"
+        for name, _ in sorted(active - ready):
+            if not name.startswith(STAND_IN):
+                yield f"the server {name} is registered as active, but has no ready pod at its address"
 
-    def _remove(self, prefix: str) -> None:
-        """Past the gateway, which may be what is broken; what the platform leaves on a server is removed there."""
+    def _remove_test_workloads(self, prefix: str) -> None:
+        """Remove the workloads and fake servers with this id prefix, and any containers and volumes left behind.
 
-        def left() -> list[str]:
+        This bypasses the gateway, which may be broken.
+        """
+
+        def remove_remaining() -> list[str]:
+            """Make one attempt to remove everything, and return a problem if workloads still exist."""
             if not self.own.workload_routes:
                 self.records.delete(WORKLOADS + prefix)
             records = self.records.read(WORKLOADS + prefix)
-            wanted = [name for name, one in records.items() if one.get("desiredState") != "Deleted"]
-            self.ask_all([self.schedulers.to("DELETE", f"/workloads/{name}") for name in wanted], _AT_ONCE)
+            to_delete = [name for name, record in records.items() if record.get("desiredState") != "Deleted"]
+            self.ask_all(
+                [self.schedulers.to("DELETE", f"/workloads/{name}") for name in to_delete], _CLEAN_UP_CONCURRENCY
+            )
             if records:
                 return [f"{len(records)} workloads are still there"]
             for container in self.engines.containers(prefix):
@@ -304,11 +334,11 @@ class Cloud(Installation):
             self.records.delete(NODES + STAND_IN + prefix)
             return []
 
-        _REMOVED.soon(self._world, left, _REMOVAL_S)
+        _REMOVED.soon(self._world, remove_remaining, _REMOVAL_S)
 
 
 def cloud_of(world: World) -> Cloud:
-    """The cloud as this scenario uses it."""
+    """Return the scenario's installation. Raise Unknown if it is not a Persys Cloud."""
     if not isinstance(world.installation, Cloud):
-        raise Unknown(f"{world.installation.profile.title} is no cloud")
+        raise Unknown(f"{world.installation.profile.title} is not a Persys Cloud installation")
     return world.installation

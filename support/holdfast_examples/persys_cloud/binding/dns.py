@@ -10,54 +10,61 @@ from dataclasses import dataclass
 
 ADDRESS, SERVICE = 1, 33  # the types A and SRV
 FOUND, NO_SUCH_NAME = 0, 3  # the RCODEs NOERROR and NXDOMAIN
-_HEAD, _ENTRY = struct.Struct(">6H"), struct.Struct(">HHIH")  # id, flags, four counts; type, class, lifetime, length
-_INTERNET, _CODE, _POINTER = 1, 0xF, 0xC0  # the class IN; bits of the flags; bits that make a length a pointer
-# An entry of the type OPT (41) says that answers of 4096 bytes can be read, not only of 512.
-_LONG_ANSWERS = b"\0" + _ENTRY.pack(41, 4096, 0, 0)
-_TYPE_AND_CLASS, _BEFORE_PORT = 4, 4  # bytes after the name of a question; of priority and weight of a service
+_HEADER = struct.Struct(">6H")  # id, flags and four section counts
+_RECORD_HEADER = struct.Struct(">HHIH")  # type, class, TTL and data length
+_CLASS_IN = 1
+_RCODE_MASK = 0xF
+_POINTER_BITS = 0xC0  # mark a length byte as a compression pointer
+# An OPT record (type 41) allows responses of 4096 bytes instead of 512.
+_EDNS_RECORD = b"\0" + _RECORD_HEADER.pack(41, 4096, 0, 0)
+_TYPE_AND_CLASS_BYTES = 4  # follow the name in a question
+_SRV_PORT_OFFSET = 4  # after the priority and the weight
 
 
 @dataclass(frozen=True, slots=True)
 class Names:
-    """One answer: its code, name -> address, and name and port of each service."""
+    """A DNS response: its RCODE, the A records (name -> address) and the SRV records (target, port)."""
 
     code: int
     addresses: Mapping[str, str]
     services: Sequence[tuple[str, int]]
 
 
-def question(name: str, kind: int) -> bytes:
-    """One datagram."""
+def question(name: str, record_type: int) -> bytes:
+    """Encode a DNS query as a UDP datagram."""
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    head = _HEAD.pack(secrets.randbits(16), 0, 1, 0, 0, 1)  # an id has 16 bits
-    return head + labels + b"\0" + struct.pack(">HH", kind, _INTERNET) + _LONG_ANSWERS
+    header = _HEADER.pack(secrets.randbits(16), 0, 1, 0, 0, 1)  # an id has 16 bits
+    return header + labels + b"\0" + struct.pack(">HH", record_type, _CLASS_IN) + _EDNS_RECORD
 
 
-def read(answer: bytes) -> Names:
-    """What a datagram says, in all its sections."""
-    _, flags, questions, *counts = _HEAD.unpack_from(answer)
-    at, addresses, services = _HEAD.size, {}, []
+def read(datagram: bytes) -> Names:
+    """Decode the A and SRV records in all sections of a DNS response."""
+    _, flags, questions, *counts = _HEADER.unpack_from(datagram)
+    offset, addresses, services = _HEADER.size, {}, []
     for _ in range(questions):
-        at = _name(answer, at)[1] + _TYPE_AND_CLASS
+        offset = _decode_name(datagram, offset)[1] + _TYPE_AND_CLASS_BYTES
     for _ in range(sum(counts)):
-        name, at = _name(answer, at)
-        kind, _, _, length = _ENTRY.unpack_from(answer, at)
-        at += _ENTRY.size
-        if kind == ADDRESS:
-            addresses[name] = socket.inet_ntoa(answer[at : at + length])
-        elif kind == SERVICE:
-            (port,) = struct.unpack_from(">H", answer, at + _BEFORE_PORT)
-            services.append((_name(answer, at + _BEFORE_PORT + 2)[0], port))  # a port has two bytes
-        at += length
-    return Names(flags & _CODE, addresses, services)
+        name, offset = _decode_name(datagram, offset)
+        record_type, _, _, length = _RECORD_HEADER.unpack_from(datagram, offset)
+        offset += _RECORD_HEADER.size
+        if record_type == ADDRESS:
+            addresses[name] = socket.inet_ntoa(datagram[offset : offset + length])
+        elif record_type == SERVICE:
+            (port,) = struct.unpack_from(">H", datagram, offset + _SRV_PORT_OFFSET)
+            services.append((_decode_name(datagram, offset + _SRV_PORT_OFFSET + 2)[0], port))  # a port has two bytes
+        offset += length
+    return Names(flags & _RCODE_MASK, addresses, services)
 
 
-def _name(answer: bytes, at: int) -> tuple[str, int]:
-    """The name that begins there, and where it ends. Its rest may stand earlier in the datagram."""
-    length = answer[at]
-    if length & _POINTER:
-        return _name(answer[:at], (length & ~_POINTER) << 8 | answer[at + 1])[0], at + 2  # a pointer has two bytes
+def _decode_name(datagram: bytes, offset: int) -> tuple[str, int]:
+    """Decode the DNS name at `offset`, following compression pointers. Return it and the offset after it."""
+    length = datagram[offset]
+    if length & _POINTER_BITS:
+        target = (length & ~_POINTER_BITS) << 8 | datagram[offset + 1]
+        name, _ = _decode_name(datagram[:offset], target)
+        return name, offset + 2  # a pointer has two bytes
     if not length:
-        return "", at + 1
-    rest, end = _name(answer, at + 1 + length)
-    return f"{answer[at + 1 : at + 1 + length].decode()}.{rest}".rstrip("."), end
+        return "", offset + 1
+    rest, end = _decode_name(datagram, offset + 1 + length)
+    label = datagram[offset + 1 : offset + 1 + length].decode()
+    return f"{label}.{rest}".rstrip("."), end

@@ -1,4 +1,4 @@
-"""The container engines of the servers, asked past the platform: Docker's API, from inside their own containers."""
+"""A client for the servers' container engines. It bypasses the platform, and calls the Docker API by pod exec."""
 
 from __future__ import annotations
 
@@ -12,32 +12,37 @@ from urllib.parse import urlencode
 from holdfast import Installation, Pod, Unknown
 from holdfast_examples.persys_cloud.binding.settings import AGENT, Own
 
-_LABEL = "workloadId"
-_ASK_S = 20.0  # seconds for one answer: an engine that starts many containers lets a list wait
-_STOP_S = 1  # between the request to end and the end
-# Raising a limit, or protecting a process from the lack of memory, needs a capability that the engine may lack.
-_MODEST = {"Ulimits": [{"Name": name, "Soft": 1024, "Hard": 1024} for name in ("nofile", "nproc")], "OomScoreAdj": 1000}
-_DONE = (200, 201, 204, 304)  # the last: it is so already
-# Podman cleans up after a container has stopped, and answers 500 if the platform has started it again by then.
+_WORKLOAD_LABEL = "workloadId"
+_REQUEST_TIMEOUT_S = 20.0  # an engine that is starting many containers is slow to list them
+_STOP_GRACE_S = 1
+# Higher ulimits, or protection from the OOM killer, would need a capability that the engine may lack.
+_UNPRIVILEGED_LIMITS = {
+    "Ulimits": [{"Name": name, "Soft": 1024, "Hard": 1024} for name in ("nofile", "nproc")],
+    "OomScoreAdj": 1000,
+}
+_SUCCESS_STATUSES = (200, 201, 204, 304)  # 304: already in the requested state
+# Podman cleans up after a container has stopped, and returns 500 if the platform has restarted it by then.
 _STARTED_AGAIN = "is running or paused, refusing to clean up"
-_ENGINE = "http://engine/v1.41"
-# Scenarios look at every engine several times a second; each look as a command of its own would fill a processor.
-_READER = r"""while read -r url; do curl -s --unix-socket "$1" -w ' %{http_code}' "$url"; printf '\0'; done"""
-_READER_S, _READ_S = "300", 5.0  # seconds after which it ends, also when the suite has died; for one of its answers
-_READERS: dict[str, _Reader] = {}  # of this process, by the identity of the pod
+_API_URL = "http://engine/v1.41"
+# Scenarios poll every engine several times a second. One exec per poll would use a whole core, so this loop stays open.
+_READER_SCRIPT = r"""while read -r url; do curl -s --unix-socket "$1" -w ' %{http_code}' "$url"; printf '\0'; done"""
+_READER_LIFETIME_S = "300"  # so that the loop ends even if holdfast is killed
+_READ_TIMEOUT_S = 5.0
+_READERS: dict[str, _Reader] = {}  # by pod UID
 
 
 class _Reader(Protocol):
     """A command that keeps running in a container, as `cluster.dialogue` returns it."""
 
-    def ask(self, line: str, within: float, /) -> str | None: ...
+    def ask(self, line: str, within: float, /) -> str | None:
+        """Send a line to the command and return its output, or None if there is none in `within` seconds."""
 
     def close(self) -> None: ...
 
 
 @dataclass(frozen=True, slots=True)
 class Container:
-    """One container of one server; `workload` is empty where it is not the platform's."""
+    """A container on a server. `workload` is empty if the platform did not create it."""
 
     server: str
     id: str
@@ -45,12 +50,12 @@ class Container:
     workload: str
     running: bool
     exit_code: int | None = None
-    ports: frozenset[int] = frozenset()  # of its server, which lead to it
+    ports: frozenset[int] = frozenset()  # published host ports
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """What an engine has done: `start` or `die`, at a moment of the wall clock."""
+    """A container's `start` or `die` event, with its Unix time."""
 
     workload: str
     container: str
@@ -59,125 +64,157 @@ class Event:
 
 
 class Engines:
-    """Every call raises Unknown or ApiError when an engine does not answer."""
+    """A client for all servers' container engines. Methods raise Unknown or ApiError if an engine does not respond."""
 
-    def __init__(self, system: Installation, own: Own) -> None:
-        self._system, self._own = system, own
+    def __init__(self, system: Installation, settings: Own) -> None:
+        self._system, self._settings = system, settings
 
     def servers(self) -> list[str]:
-        """The names of all that stay, which are those of their agents' pods."""
-        return [pod.name for pod in self._pods()]
+        """Return the names of the servers, which are those of the agent pods that are not terminating."""
+        return [pod.name for pod in self._agent_pods()]
 
-    def containers(self, beginning: str = "") -> list[Container]:
-        """All whose names begin so, running or not, on every server."""
-        query = urlencode({"all": "true", "filters": json.dumps({"name": [beginning]} if beginning else {})})
-        return [
-            _container(server, told)
-            for server, text in self._of_all(f"/containers/json?{query}").items()
-            for told in json.loads(text)
-        ]
+    def containers(self, prefix: str = "") -> list[Container]:
+        """Return the running and stopped containers on all servers whose names start with `prefix`."""
+        query = urlencode({"all": "true", "filters": json.dumps({"name": [prefix]} if prefix else {})})
+        containers: list[Container] = []
+        for server, text in self._get_from_all(f"/containers/json?{query}").items():
+            containers.extend(_parse_container(server, entry) for entry in json.loads(text))
+        return containers
 
     def events(self, since: float) -> list[Event]:
-        """Starts and ends of containers on every server, in their order. An engine forgets them when it restarts."""
+        """Return all servers' container start and exit events since a Unix time, oldest first.
+
+        An engine loses its events when it restarts.
+        """
         query = urlencode({"stream": "false", "since": int(since), "filters": json.dumps({"type": ["container"]})})
-        lines = [line for text in self._of_all(f"/events?{query}").values() for line in text.splitlines()]
-        found = [
-            Event(one["Actor"]["Attributes"].get(_LABEL, ""), one["Actor"]["ID"], one["Action"], one["timeNano"] / 1e9)
-            for one in map(json.loads, lines)
-            if one["Action"] in ("start", "die")
-        ]
-        return sorted(found, key=lambda one: one.at)
+        events = []
+        for text in self._get_from_all(f"/events?{query}").values():
+            for line in text.splitlines():
+                entry = json.loads(line)
+                if entry["Action"] in ("start", "die"):
+                    actor = entry["Actor"]
+                    workload = actor["Attributes"].get(_WORKLOAD_LABEL, "")
+                    events.append(Event(workload, actor["ID"], entry["Action"], entry["timeNano"] / 1e9))
+        return sorted(events, key=lambda event: event.at)
 
-    def inspect(self, one: Container) -> Any:
-        """All that the engine knows of it."""
-        return json.loads(self._ask(one.server, "GET", f"/containers/{one.id}/json"))
+    def inspect(self, container: Container) -> Any:
+        """Return the container's details, as `docker inspect` shows them."""
+        return json.loads(self._call_api(container.server, "GET", f"/containers/{container.id}/json"))
 
-    def volumes(self, beginning: str) -> list[tuple[str, str]]:
-        """Server and name of all whose names begin so."""
-        listed = {server: json.loads(text)["Volumes"] for server, text in self._of_all("/volumes").items()}
-        return [
-            (server, one["Name"])
-            for server in listed
-            for one in listed[server] or ()
-            if one["Name"].startswith(beginning)
-        ]
+    def volumes(self, prefix: str) -> list[tuple[str, str]]:
+        """Return (server, volume name) for each volume whose name starts with `prefix`."""
+        volumes = []
+        for server, text in self._get_from_all("/volumes").items():
+            for volume in json.loads(text)["Volumes"] or ():
+                if volume["Name"].startswith(prefix):
+                    volumes.append((server, volume["Name"]))
+        return volumes
 
-    def stop(self, one: Container) -> None:
-        """As somebody would who works on the server."""
-        self._stop(one, _STOP_S)
+    def stop(self, container: Container) -> None:
+        """Stop a container gracefully, as an administrator on the server would."""
+        self._stop(container, _STOP_GRACE_S)
 
-    def kill(self, one: Container) -> None:
-        """Without notice. Not by `kill`: that waits to see it ended, and for ever if the repair was quicker."""
-        self._stop(one, 0)
+    def kill(self, container: Container) -> None:
+        """Stop a container without a grace period.
 
-    def _stop(self, one: Container, grace: int) -> None:
+        This avoids the API's `kill`, which waits to see the container stopped, and hangs if the platform restarts it
+        first.
+        """
+        self._stop(container, 0)
+
+    def _stop(self, container: Container, grace_s: int) -> None:
+        """Stop a container. Ignore the error that podman returns if the platform has already restarted it."""
         try:
-            self._ask(one.server, "POST", f"/containers/{one.id}/stop?t={grace}")
+            self._call_api(container.server, "POST", f"/containers/{container.id}/stop?t={grace_s}")
         except Unknown as error:
             if _STARTED_AGAIN not in str(error):
                 raise
 
-    def delete(self, one: Container) -> None:
-        """Whether it runs or not; its volumes stay."""
-        self._ask(one.server, "DELETE", f"/containers/{one.id}?force=true", also=404)
+    def delete(self, container: Container) -> None:
+        """Delete a container even if it is running, and keep its volumes."""
+        self._call_api(container.server, "DELETE", f"/containers/{container.id}?force=true", allowed_status=404)
 
     def delete_volume(self, server: str, name: str) -> None:
-        """One that nothing uses."""
-        self._ask(server, "DELETE", f"/volumes/{name}", also=404)
+        """Delete an unused volume, if it exists."""
+        self._call_api(server, "DELETE", f"/volumes/{name}", allowed_status=404)
 
     def run_foreign(self, server: str, name: str) -> None:
-        """A web server of somebody else: it has none of the platform's labels."""
-        self._ask(
-            server, "POST", f"/containers/create?name={name}", {"Image": self._own.web_image, "HostConfig": _MODEST}
+        """Start a web server container that the platform does not manage: it has none of the platform's labels."""
+        self._call_api(
+            server,
+            "POST",
+            f"/containers/create?name={name}",
+            {"Image": self._settings.web_image, "HostConfig": _UNPRIVILEGED_LIMITS},
         )
-        self._ask(server, "POST", f"/containers/{name}/start")
+        self._call_api(server, "POST", f"/containers/{name}/start")
 
     def stored_kilobytes(self) -> dict[str, int]:
-        """What the engine of each server has on its disk."""
-        command = ["du", "-skx", self._own.engine_storage]
-        return {server: int(self._run(server, command, check=False).split()[0]) for server in self.servers()}
+        """Return the disk usage of each server's container engine, in kilobytes."""
+        command = ["du", "-skx", self._settings.engine_storage]
+        return {server: int(self._exec(server, command, check=False).split()[0]) for server in self.servers()}
 
-    def _pods(self) -> list[Pod]:
+    def _agent_pods(self) -> list[Pod]:
+        """Return the agent pods that are not terminating, sorted by name."""
         return sorted((pod for pod in self._system.parts.pods(AGENT) if not pod.leaving), key=lambda pod: pod.name)
 
-    def _of_all(self, target: str) -> dict[str, str]:
-        """Server -> what its engine shows there."""
-        return {pod.name: self._read(pod, target) for pod in self._pods()}
+    def _get_from_all(self, target: str) -> dict[str, str]:
+        """GET an API path from every container engine, and return the response bodies by server name."""
+        return {pod.name: self._get(pod, target) for pod in self._agent_pods()}
 
-    def _read(self, pod: Pod, target: str) -> str:
-        """Whatever goes wrong with the reader, a command of its own tells the truth about the engine."""
+    def _get(self, pod: Pod, target: str) -> str:
+        """GET an API path from a pod's container engine through a long-lived exec session.
+
+        If that fails, retry with a new exec, so that a broken session is not mistaken for a broken engine.
+        """
         if pod.uid not in _READERS:
-            command = ["timeout", _READER_S, "sh", "-c", _READER, "sh", self._own.engine_socket]
+            command = ["timeout", _READER_LIFETIME_S, "sh", "-c", _READER_SCRIPT, "sh", self._settings.engine_socket]
             _READERS[pod.uid] = self._system.cluster.dialogue(
-                self._system.namespace, pod.name, command, self._own.engine
+                self._system.namespace, pod.name, command, self._settings.engine
             )
-        told = _READERS[pod.uid].ask(_ENGINE + target, _READ_S)
-        if told and told.endswith(" 200"):
-            return told.removesuffix(" 200")
+        output = _READERS[pod.uid].ask(_API_URL + target, _READ_TIMEOUT_S)
+        if output and output.endswith(" 200"):
+            return output.removesuffix(" 200")
         _READERS.pop(pod.uid).close()
-        return self._ask(pod.name, "GET", target)
+        return self._call_api(pod.name, "GET", target)
 
-    def _ask(self, server: str, method: str, target: str, body: Any = None, also: int = 0) -> str:
-        sent = ["--header", "content-type: application/json", "--data", json.dumps(body)] if body else []
-        command = ["curl", "--silent", "--show-error", "--unix-socket", self._own.engine_socket, "--request", method]
-        told = self._run(server, [*command, *sent, "--write-out", "%{http_code}", _ENGINE + target])
-        text, status = told[:-3], int(told[-3:])  # a status has three digits
-        if status not in (*_DONE, also):
-            raise Unknown(
-                f"the engine of {server} answers {status} to {method} {target.partition('?')[0]}: {text.strip()}"
-            )
+    def _call_api(self, server: str, method: str, target: str, body: Any = None, allowed_status: int = 0) -> str:
+        """Call a server's Docker API and return the response body. Raise Unknown if the status is an error."""
+        body_args = ["--header", "content-type: application/json", "--data", json.dumps(body)] if body else []
+        command = [
+            "curl",
+            "--silent",
+            "--show-error",
+            "--unix-socket",
+            self._settings.engine_socket,
+            "--request",
+            method,
+        ]
+        output = self._exec(server, [*command, *body_args, "--write-out", "%{http_code}", _API_URL + target])
+        text, status = output[:-3], int(output[-3:])  # a status has three digits
+        if status not in (*_SUCCESS_STATUSES, allowed_status):
+            path = target.partition("?")[0]
+            raise Unknown(f"the container engine of {server} returned {status} for {method} {path}: {text.strip()}")
         return text
 
-    def _run(self, server: str, command: Sequence[str], *, check: bool = True) -> str:
+    def _exec(self, server: str, command: Sequence[str], *, check: bool = True) -> str:
+        """Run a command in a server's engine container, and return its output.
+
+        Raise Unknown if it prints nothing or, with `check`, exits with an error.
+        """
         system = self._system
-        ran = system.cluster.exec(system.namespace, server, command, container=self._own.engine, within=_ASK_S)
-        if not ran.stdout or (check and ran.code):
-            raise Unknown(f"the engine of {server} does not answer: {ran.stderr.strip()}")
-        return ran.stdout
+        result = system.cluster.exec(
+            system.namespace, server, command, container=self._settings.engine, within=_REQUEST_TIMEOUT_S
+        )
+        if not result.stdout or (check and result.code):
+            raise Unknown(f"the container engine of {server} does not respond: {result.stderr.strip()}")
+        return result.stdout
 
 
-def _container(server: str, told: Any) -> Container:
-    ended = re.match(r"Exited \((-?\d+)\)", told["Status"])
-    name, workload = told["Names"][0].lstrip("/"), (told["Labels"] or {}).get(_LABEL, "")
-    code, ports = int(ended[1]) if ended else None, frozenset(one.get("PublicPort") for one in told.get("Ports") or ())
-    return Container(server, told["Id"], name, workload, told["State"] == "running", code, ports)
+def _parse_container(server: str, entry: Any) -> Container:
+    """Convert an entry of the Docker API's container list."""
+    exited = re.match(r"Exited \((-?\d+)\)", entry["Status"])
+    name = entry["Names"][0].lstrip("/")
+    workload = (entry["Labels"] or {}).get(_WORKLOAD_LABEL, "")
+    exit_code = int(exited[1]) if exited else None
+    ports = frozenset(port.get("PublicPort") for port in entry.get("Ports") or ())
+    return Container(server, entry["Id"], name, workload, entry["State"] == "running", exit_code, ports)

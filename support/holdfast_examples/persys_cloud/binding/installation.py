@@ -8,8 +8,8 @@ from holdfast_examples.persys_cloud.binding.operating import order_flow
 
 
 class PersysCloud(Cloud):
-    """Adds the hooks whose modules themselves use `Cloud`, so that imports run one way."""
+    """Extends `Cloud` with the hooks whose modules import `Cloud`, to avoid a circular import."""
 
     def customers(self, doing: str) -> Traffic:
-        """Start the traffic of the step "customers are <doing>"."""
+        """Start the background traffic for the step "customers are <doing>", such as "ordering workloads"."""
         return order_flow.DOING[doing](self)

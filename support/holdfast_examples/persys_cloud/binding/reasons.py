@@ -1,4 +1,4 @@
-"""How the cloud refuses what it must not or cannot do, by the reasons that the features name."""
+"""The HTTP status and error code that the cloud returns for each rejection reason in the features."""
 
 from __future__ import annotations
 
@@ -7,13 +7,14 @@ from collections.abc import Mapping
 from holdfast.plugin.checks import RejectionReason
 
 
-def _reason(text: str, *ways: tuple[int, str]) -> RejectionReason:
-    first, *others = (RejectionReason(text, status, {"error.code": code}) for status, code in ways)
+def _reason(text: str, *responses: tuple[int, str]) -> RejectionReason:
+    """Build a rejection reason that matches any of these (HTTP status, error code) pairs."""
+    first, *others = (RejectionReason(text, status, {"error.code": code}) for status, code in responses)
     return RejectionReason(text, first.status, first.json_fields, alternatives=others)
 
 
 _ALL = (
-    RejectionReason("the certificate is not valid", 0),  # the connection ends without an answer
+    RejectionReason("the certificate is not valid", 0),  # the connection is closed without a response
     _reason("only the gateway may call", (403, "caller_not_allowed")),
     _reason("this port takes no orders", (404, "not_found")),
     _reason("the signature is not valid", (401, "auth_missing"), (401, "auth_signature")),

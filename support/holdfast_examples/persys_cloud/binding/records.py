@@ -1,4 +1,4 @@
-"""The platform's database, asked past the platform: etcd's JSON gateway."""
+"""A client that reads and writes the platform's database directly, through etcd's JSON gateway."""
 
 from __future__ import annotations
 
@@ -13,75 +13,94 @@ Record = Mapping[str, Any]
 WORKLOADS, NODES, LEADER = "/workloads/", "/nodes/", "/prow/leader"
 
 
-def _coded(text: str) -> str:
+def _to_base64(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def beginning_with(key: str) -> dict[str, str]:
-    """All keys with this beginning, as etcd is told them."""
-    return {"key": _coded(key), "range_end": _coded(key[:-1] + chr(ord(key[-1]) + 1))}
+def beginning_with(prefix: str) -> dict[str, str]:
+    """Return the fields of an etcd range request that selects all keys with this prefix."""
+    return {"key": _to_base64(prefix), "range_end": _to_base64(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
-def texts_of(told: Any) -> dict[str, str]:
-    """The last part of each key in an answer -> what it holds."""
-    pairs = ((base64.b64decode(one.get(part, "")).decode() for part in ("key", "value")) for one in told.get("kvs", ()))
-    return {key.rpartition("/")[2]: value for key, value in pairs}
+def texts_of(range_response: Any) -> dict[str, str]:
+    """Decode an etcd range response into a mapping from each key's last path segment to its value."""
+    values = {}
+    for entry in range_response.get("kvs", ()):
+        key = base64.b64decode(entry.get("key", "")).decode()
+        values[key.rpartition("/")[2]] = base64.b64decode(entry.get("value", "")).decode()
+    return values
 
 
 class Records:
-    """Every call raises Unknown when the database does not answer."""
+    """A client for the platform's etcd. Every method raises Unknown if a request fails."""
 
     def __init__(self, post: Callable[[str, Any], HttpResponse]) -> None:
         self._post = post
 
-    def texts(self, beginning: str, revision: int = 0) -> dict[str, str]:
-        """What the keys with this beginning hold, now or at a revision, by the last part of their names."""
-        return texts_of(self._ask("kv/range", beginning_with(beginning) | {"revision": revision}))
+    def texts(self, prefix: str, revision: int = 0) -> dict[str, str]:
+        """Return the raw values under a key prefix, by each key's last path segment. Revision 0 means the latest."""
+        return texts_of(self._call_api("kv/range", beginning_with(prefix) | {"revision": revision}))
 
-    def read(self, beginning: str, revision: int = 0) -> dict[str, Record]:
-        """The same of keys that hold JSON."""
-        return {name: json.loads(text) for name, text in self.texts(beginning, revision).items()}
+    def read(self, prefix: str, revision: int = 0) -> dict[str, Record]:
+        """Return the JSON values under a key prefix, by each key's last path segment. Revision 0 means the latest."""
+        return {name: json.loads(text) for name, text in self.texts(prefix, revision).items()}
 
     def revision(self) -> int:
-        """The number of the last change of anything."""
-        return int(self._ask("kv/range", {"key": _coded(LEADER)})["header"]["revision"])
+        """Return etcd's current revision."""
+        return int(self._call_api("kv/range", {"key": _to_base64(LEADER)})["header"]["revision"])
 
-    def changes(self, beginning: str) -> list[int]:
-        """The revisions at which the keys with this beginning were made, and last changed."""
-        found = self._ask("kv/range", beginning_with(beginning) | {"keys_only": True}).get("kvs", ())
-        return sorted({int(one[which]) for one in found for which in ("create_revision", "mod_revision")})
+    def changes(self, prefix: str) -> list[int]:
+        """Return the sorted revisions at which the keys with this prefix were created or last modified."""
+        revisions = set()
+        for entry in self._call_api("kv/range", beginning_with(prefix) | {"keys_only": True}).get("kvs", ()):
+            revisions.add(int(entry["create_revision"]))
+            revisions.add(int(entry["mod_revision"]))
+        return sorted(revisions)
 
-    def history(self, key: str, there_at: int = 0) -> list[Record]:
-        """Everything that a key has held, the first first. Of one that may be gone, a revision that had it."""
-        entry = self._entry(key, 0) or (self._last_entry(key, there_at) if there_at else None)
-        found = []
+    def history(self, key: str, existed_at: int = 0) -> list[Record]:
+        """Return every value that a key has had, oldest first.
+
+        If the key may have been deleted, pass a revision at which it existed as `existed_at`.
+        """
+        entry = self._get_entry(key, 0)
+        if not entry and existed_at:
+            entry = self._find_last_entry(key, existed_at)
+        versions = []
         while entry:
-            found.append(json.loads(base64.b64decode(entry["value"])))
-            first = entry["mod_revision"] == entry["create_revision"]
-            entry = None if first else self._entry(key, int(entry["mod_revision"]) - 1)
-        return found[::-1]
+            versions.append(json.loads(base64.b64decode(entry["value"])))
+            is_first = entry["mod_revision"] == entry["create_revision"]
+            entry = None if is_first else self._get_entry(key, int(entry["mod_revision"]) - 1)
+        return versions[::-1]
 
     def put(self, key: str, value: Record, seconds: int) -> None:
-        """A key that goes by itself after so many seconds."""
-        lease = self._ask("lease/grant", {"TTL": seconds})["ID"]
-        self._ask("kv/put", {"key": _coded(key), "value": _coded(json.dumps(value)), "lease": lease})
+        """Write a key that expires after `seconds`."""
+        lease = self._call_api("lease/grant", {"TTL": seconds})["ID"]
+        self._call_api("kv/put", {"key": _to_base64(key), "value": _to_base64(json.dumps(value)), "lease": lease})
 
-    def delete(self, beginning: str) -> int:
-        """Removes all keys with this beginning; how many they were."""
-        return int(self._ask("kv/deleterange", beginning_with(beginning)).get("deleted", 0))
+    def delete(self, prefix: str) -> int:
+        """Delete all keys with this prefix, and return how many there were."""
+        return int(self._call_api("kv/deleterange", beginning_with(prefix)).get("deleted", 0))
 
-    def _entry(self, key: str, revision: int) -> Any:
-        return next(iter(self._ask("kv/range", {"key": _coded(key), "revision": revision}).get("kvs", ())), None)
+    def _get_entry(self, key: str, revision: int) -> Any:
+        """Return etcd's entry for a key at a revision (0 for the latest), or None if the key did not exist."""
+        return next(
+            iter(self._call_api("kv/range", {"key": _to_base64(key), "revision": revision}).get("kvs", ())), None
+        )
 
-    def _last_entry(self, key: str, there: int) -> Any:
-        gone = self.revision()
-        while gone - there > 1:
-            middle = (there + gone) // 2
-            there, gone = (middle, gone) if self._entry(key, middle) else (there, middle)
-        return self._entry(key, there)
+    def _find_last_entry(self, key: str, existed_at: int) -> Any:
+        """Return a deleted key's last entry, by binary search from a revision at which it existed."""
+        absent_at = self.revision()
+        while absent_at - existed_at > 1:
+            middle = (existed_at + absent_at) // 2
+            if self._get_entry(key, middle):
+                existed_at = middle
+            else:
+                absent_at = middle
+        return self._get_entry(key, existed_at)
 
-    def _ask(self, path: str, body: Any) -> Any:
-        answer = self._post(f"/v3/{path}", body)
-        if answer.status != 200:
-            raise Unknown(f"the platform's database cannot be read: {answer}")
-        return answer.body
+    def _call_api(self, path: str, body: Any) -> Any:
+        """POST to etcd's v3 API and return the JSON response. Raise Unknown if the request fails."""
+        response = self._post(f"/v3/{path}", body)
+        if response.status != 200:
+            raise Unknown(f"a request to the platform's database failed: {response}")
+        return response.body

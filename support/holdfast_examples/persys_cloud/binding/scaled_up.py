@@ -26,47 +26,53 @@ class ScaledUp:
     name: str
     seconds: float
     kind: str = field(default="instance-added", init=False)
-    _size: int = field(default=0, init=False)
+    _original_replicas: int = field(default=0, init=False)
     _change: Change = field(init=False, repr=False, compare=False)
 
     @property
     def target(self) -> str:
+        """A description of the added replica, for messages and the fault's record."""
         return f"one more instance of {self.namespace}/{self.name}"
 
     @property
     def added(self) -> str:
         """The name of the new pod; valid after `precheck`."""
-        return f"{self.name}-{self._size}"
+        return f"{self.name}-{self._original_replicas}"
 
     def rights(self) -> Sequence[Permission]:
+        """Return the RBAC permissions that this fault needs."""
         return [Permission("patch", "statefulsets", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
+        """Read the replica count and prepare the patch. Return the state before the fault."""
         body = cluster.get("statefulsets", self.name, self.namespace)
-        self._size = int(body["spec"]["replicas"])
-        self._change = resized(self.namespace, "statefulsets", body, self._size + 1)
-        return f"{self._size} instances"
+        self._original_replicas = int(body["spec"]["replicas"])
+        self._change = resized(self.namespace, "statefulsets", body, self._original_replicas + 1)
+        return f"{self._original_replicas} instances"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the patch with which the janitor restores the replica count if the run dies."""
         return [self._change.remedy]
 
     def undone(self, cluster: Cluster) -> list[str]:
+        """Return a message if something else, such as a controller, has undone the scale-up."""
         return undone([self._change], cluster)
 
     def inject(self, cluster: Cluster) -> None:
         self._change.make(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The new pod exists; its readiness is for the scenario to judge."""
-        seen(lambda _: self._exists(cluster), equal_to(True), within, f"{self.added} must be made")
-        return f"{self.added} was made"
+        """Wait until the new pod exists, and return that evidence. The scenario checks the pod's readiness."""
+        seen(lambda _: self._added_pod_exists(cluster), equal_to(True), within, f"{self.added} must be created")
+        return f"{self.added} was created"
 
     def revert(self, cluster: Cluster) -> None:
         self._change.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        seen(lambda _: self._exists(cluster), equal_to(False), within, f"{self.added} must be gone")
-        return f"{self.name} has {self._size} instances again"
+        """Wait until the added pod is gone, and return that evidence."""
+        seen(lambda _: self._added_pod_exists(cluster), equal_to(False), within, f"{self.added} must be gone")
+        return f"{self.name} has {self._original_replicas} replicas again"
 
-    def _exists(self, cluster: Cluster) -> bool:
+    def _added_pod_exists(self, cluster: Cluster) -> bool:
         return any(pod["metadata"]["name"] == self.added for pod in cluster.list("pods", self.namespace))

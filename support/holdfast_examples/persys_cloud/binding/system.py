@@ -1,4 +1,4 @@
-"""What holdfast needs to know of persys-cloud."""
+"""Registers persys-cloud with holdfast: its profile settings, steps, vocabulary and fault targets."""
 
 from __future__ import annotations
 

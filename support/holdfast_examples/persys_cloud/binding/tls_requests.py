@@ -1,4 +1,4 @@
-"""Requests from inside the cluster: with a certificate or without, to several places at once, at a chosen moment."""
+"""Sends HTTP requests from the observer, optionally with client certificates, in parallel or at a scheduled time."""
 
 from __future__ import annotations
 
@@ -8,46 +8,56 @@ from typing import Any
 
 from holdfast import HttpRequest, HttpResponse, Installation
 
-ANSWER_S = 7.0  # seconds for one answer: every one is promised within five, and a late one is to be seen
+ANSWER_S = 7.0  # above the promised five seconds, so that a late response is measured as late
 
 
 @dataclass(frozen=True, slots=True)
 class TlsEndpoint:
-    """One address, and whom the caller shows and demands there."""
+    """A base URL with its TLS options: the client certificate and key, and the CA and host name to verify."""
 
     base: str
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)
 
     def to(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None) -> Request:
-        """A request on this way. A body that is a text is sent as it is, any other as JSON."""
+        """Build a request to this endpoint. A string body is sent unchanged, and any other as JSON."""
         return Request(self, HttpRequest(method, path, body, headers or {}))
 
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """One exchange that is to be made; `at` is a moment of the cluster's wall clock, within the next seconds."""
+    """A request with its endpoint. `at` schedules it for a Unix time on the cluster, within the next few seconds."""
 
     way: TlsEndpoint
     call: HttpRequest
     at: float = 0.0
 
 
-def send(system: Installation, requests: Sequence[Request], at_once: int, within: float) -> list[HttpResponse]:
-    """Each on a connection of its own, so many at the same time, or all of them."""
-    calls = [one.call.with_ids(system.run) for one in requests]
-    questions = [
-        {"kind": "http", "url": one.way.base + call.path, "method": call.method, "headers": call.headers}
-        | {"tls": one.way.tls, "text" if isinstance(call.body, str) else "json": call.body}
-        | ({"at": one.at} if one.at else {})
-        for one, call in zip(requests, calls, strict=True)
-    ]
-    came = system.observer.ask_several(questions, at_once or len(questions), within) if questions else []
+def send(system: Installation, requests: Sequence[Request], concurrency: int, within: float) -> list[HttpResponse]:
+    """Send each request from the observer on a new connection. A `concurrency` of 0 sends all at once."""
+    calls = [request.call.with_ids(system.run) for request in requests]
+    queries = []
+    for request, call in zip(requests, calls, strict=True):
+        body_key = "text" if isinstance(call.body, str) else "json"
+        query: dict[str, Any] = {
+            "kind": "http",
+            "url": request.way.base + call.path,
+            "method": call.method,
+            "headers": call.headers,
+            "tls": request.way.tls,
+            body_key: call.body,
+        }
+        if request.at:
+            query["at"] = request.at
+        queries.append(query)
+    if not queries:
+        return []
+    results = system.observer.ask_several(queries, concurrency or len(queries), within)
     return [
         HttpResponse(
             call.method,
-            call.path.partition("?")[0],  # a query may hold a code that signs somebody in
-            **{name: told[name] for name in ("status", "text", "headers", "seconds", "error", "failure")},
+            call.path.partition("?")[0],  # the query string may contain a secret OAuth code
+            **{name: result[name] for name in ("status", "text", "headers", "seconds", "error", "failure")},
             sent_id=call.headers.get("X-Request-ID", ""),
         )
-        for call, told in zip(calls, came, strict=True)
+        for call, result in zip(calls, results, strict=True)
     ]

@@ -1,4 +1,4 @@
-"""What only the cloud has that can be hit on purpose.
+"""The fault targets that only Persys Cloud has, and the faults that steps can inject into each.
 
 Uses holdfast's internal modules to aim holdfast's own kinds of fault at the cloud's servers.
 """
@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
+from itertools import product
 
 from hamcrest import equal_to, greater_than
 
@@ -39,241 +40,291 @@ from holdfast_examples.persys_cloud.binding.packet_drop import PacketsDropped
 from holdfast_examples.persys_cloud.binding.scaled_up import ScaledUp
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DNS, GATEWAY, SCHEDULER
 
-_LONGEST_S = 150.0  # after which the janitor ends what a later sentence is to end, also when the suite has died
+_MAX_FAULT_S = 150.0  # after this, the janitor reverts a fault that a later step should end, even if holdfast has died
 _REPLACED, _CUT_OFF = "is replaced", "is cut off from the schedulers"
 
 
 @dataclass(slots=True)
-class _AskedToEnd(PodDeleted):
-    """A pod is deleted, and the scenario goes on while it ends: what it does meanwhile is what is promised."""
+class _PodTerminating(PodDeleted):
+    """Deletes a pod without waiting for it to exit, so that the scenario can check its graceful shutdown."""
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """It is on its way out, or gone."""
+        """Wait until the pod is terminating or gone, and return that evidence."""
 
-        def stays() -> bool:
+        def pod_is_undeleted() -> bool:
             pods = (pod["metadata"] for pod in cluster.list("pods", self.namespace))
-            return any(one["name"] == self.pod and "deletionTimestamp" not in one for one in pods)
+            return any(metadata["name"] == self.pod and "deletionTimestamp" not in metadata for metadata in pods)
 
-        seen(lambda _: stays(), equal_to(False), within, f"The pod {self.pod} must be asked to end")
-        return f"pod {self.pod} was asked to end"
+        seen(lambda _: pod_is_undeleted(), equal_to(False), within, f"The pod {self.pod} must start terminating")
+        return f"pod {self.pod} is terminating or gone"
 
 
-def _strike(world: World, fault: Fault, hit: Sequence[Pod]) -> Injection:
-    """The first fault under the eyes of customers is the incident: they are judged from then on."""
-    ready = injector(world)
+def _inject_fault(world: World, fault: Fault, affected_pods: Sequence[Pod]) -> Injection:
+    """Inject a fault, and measure later time limits from now.
+
+    The first fault under traffic becomes the scenario's incident, from which the traffic is judged.
+    """
+    fault_injector = injector(world)
     if world.find_incident(Incident):
-        injection = ready.inject(fault, [], hit, alongside=True)
+        injection = fault_injector.inject(fault, [], affected_pods, alongside=True)
     else:
-        injection = inject(world, fault, hit, alongside=ready.struck)
+        injection = inject(world, fault, affected_pods, alongside=fault_injector.struck)
     count_from_now(world)
     return injection
 
 
-def _lose(world: World, fault: Fault, pod: Pod) -> None:
-    """Returns when its container runs again, or the pod is gone; the next limits count from then."""
-    injection = _strike(world, fault, [pod])
-    injector(world).end(injection, [traffic.run] if (traffic := world.find_traffic()) else [])
+def _inject_pod_loss(world: World, fault: Fault, pod: Pod) -> None:
+    """Crash or delete a pod, and wait until it has restarted or is gone. Later time limits are measured from then."""
+    injection = _inject_fault(world, fault, [pod])
+    traffic = world.find_traffic()
+    injector(world).end(injection, [traffic.run] if traffic else [])
     count_from_now(world)
 
 
-def _leader(world: World) -> tuple[Workload, Pod]:
+def _prepare_leader_fault(world: World) -> tuple[Workload, Pod]:
+    """Run the checks that precede a fault, and return the scheduler workload and its leader's pod."""
     ScenarioFaults(world).prepare()  # first, because the leader may change during its checks
     return world.the(Workload, SCHEDULER), leading.leader(cloud_of(world))
 
 
 def _crash_leader(world: World) -> None:
-    schedulers, pod = _leader(world)
-    _lose(world, schedulers.lost(pod, PodLoss.CRASH), pod)
+    schedulers, pod = _prepare_leader_fault(world)
+    _inject_pod_loss(world, schedulers.lost(pod, PodLoss.CRASH), pod)
 
 
 def _shut_leader_down(world: World) -> None:
-    _, pod = _leader(world)
-    _strike(world, _AskedToEnd(world.installation.namespace, pod.name), [pod])
+    _, pod = _prepare_leader_fault(world)
+    _inject_fault(world, _PodTerminating(world.installation.namespace, pod.name), [pod])
 
 
 def _freeze_leader(world: World, seconds: float) -> None:
-    schedulers, pod = _leader(world)
+    schedulers, pod = _prepare_leader_fault(world)
     world.things.put(Out(pod.name))
-    _strike(world, schedulers.frozen([pod], seconds), [pod])
+    _inject_fault(world, schedulers.frozen([pod], seconds), [pod])
 
 
-def _replace_one(world: World) -> None:
+def _replace_one_scheduler(world: World) -> None:
+    """Force-delete one scheduler pod. Record the existing pods first, so that later steps can find its replacement."""
     schedulers = world.the(Workload, SCHEDULER)
     pod = schedulers.ready_pods()[0]
     uids: set[str] = set()
     for workload in world.installation.workloads:
         uids.update(existing.uid for existing in workload.pods())
     world.things.put(Before(frozenset(uids)))
-    _lose(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
+    _inject_pod_loss(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
 
 
-def _replace_all(world: World) -> None:
+def _replace_schedulers_in_turn(world: World) -> None:
+    """Delete the scheduler pods one at a time, and wait for each replacement."""
     schedulers = world.the(Workload, SCHEDULER)
     for pod in schedulers.ready_pods():
-        _lose(world, schedulers.lost(pod), pod)
+        _inject_pod_loss(world, schedulers.lost(pod), pod)
         await_full_number(world, SCHEDULER)
     count_from_now(world)
 
 
-def _replace_together(world: World) -> None:
+def _replace_schedulers_at_once(world: World) -> None:
+    """Force-delete all scheduler pods, and wait for their replacements."""
     schedulers = world.the(Workload, SCHEDULER)
     for pod in schedulers.ready_pods():
-        _lose(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
+        _inject_pod_loss(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
     await_full_number(world, SCHEDULER)
     count_from_now(world)
 
 
-def _delete_entry(world: World) -> None:
-    """The scheduler itself is to mend it."""
-    cloud, (_, pod) = cloud_of(world), _leader(world)
+def _delete_leader_dns_entry(world: World) -> None:
+    """Delete the leading scheduler's DNS entry from the database. The scheduler is expected to restore it."""
+    cloud, (_, pod) = cloud_of(world), _prepare_leader_fault(world)
     if not cloud.records.delete(announced.entries_of(cloud) + pod.name):
-        raise Unknown(f"{pod.name} has no entry that could be deleted")
+        raise Unknown(f"{pod.name} has no DNS entry in the database to delete")
     count_from_now(world)
 
 
-def _this_server(world: World) -> tuple[Cloud, Pod]:
+def _find_current_server(world: World) -> tuple[Cloud, Pod]:
+    """Return the cloud, and the agent pod that steps call "this server". Raise Unknown if there is none."""
     demand_open(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
-    found = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.server]
-    if not found:
-        raise Unknown("no step has named a server yet")
-    return cloud, found[0]
+    pods = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.server]
+    if not pods:
+        raise Unknown('no earlier step has chosen "this server", or its pod no longer exists')
+    return cloud, pods[0]
 
 
-def _engine(cloud: Cloud, pod: Pod) -> Place:
+def _engine_container(cloud: Cloud, pod: Pod) -> Place:
+    """Return the location of the container that runs the container engine in an agent's pod."""
     return Place(cloud.namespace, pod.name, cloud.own.engine)
 
 
-def _lose_server(how: Callable[[Cloud, Pod], Fault], world: World) -> None:
-    cloud, pod = _this_server(world)
-    _lose(world, how(cloud, pod), pod)
+def _disrupt_server(make_fault: Callable[[Cloud, Pod], Fault], world: World) -> None:
+    """Inject a crash or deletion into the current server, and wait until all agents are ready again."""
+    cloud, pod = _find_current_server(world)
+    _inject_pod_loss(world, make_fault(cloud, pod), pod)
     await_full_number(world, AGENT)
 
 
 def _crash_agent(world: World) -> None:
-    """Waits for the restart in the pod's status: until the kubelet reports it, the pod is Ready from before."""
-    before = _this_server(world)[1].restarts
-    _lose_server(_agent_killed, world)
+    """Crash the current server's agent, and wait until it has restarted and is ready.
+
+    This waits for the restart count, because the pod keeps its old Ready status until the kubelet reports the crash.
+    """
+    before = _find_current_server(world)[1].restarts
+    _disrupt_server(_agent_crash_fault, world)
     world.eventually(
-        lambda _: _this_server(world)[1].restarts, greater_than(before), FULL_STRENGTH_S, "The agent is not back"
+        lambda _: _find_current_server(world)[1].restarts,
+        greater_than(before),
+        FULL_STRENGTH_S,
+        "The agent has not restarted",
     )
     await_full_number(world, AGENT)
 
 
 def _freeze_engine(world: World, seconds: float) -> None:
-    cloud, pod = _this_server(world)
-    _strike(world, ProcessesFrozen([_engine(cloud, pod)], [Processes.MAIN], seconds), [pod])
+    """Freeze the container engine of the current server for `seconds`."""
+    cloud, pod = _find_current_server(world)
+    _inject_fault(world, ProcessesFrozen([_engine_container(cloud, pod)], [Processes.MAIN], seconds), [pod])
 
 
-def _cut(world: World, seconds: float, *, both_ways: bool) -> None:
-    cloud, pod = _this_server(world)
-    schedulers, port = [one.ip for one in cloud.parts.ready_pods(SCHEDULER)], cloud.profile.entry(AGENT).port
+def _partition_server(world: World, seconds: float, *, both_ways: bool) -> None:
+    """Drop the packets from the schedulers to the current server and, with `both_ways`, those to the schedulers.
+
+    This uses the node agent if it is available, and otherwise iptables in the engine's container.
+    """
+    cloud, pod = _find_current_server(world)
+    schedulers = [scheduler.ip for scheduler in cloud.parts.ready_pods(SCHEDULER)]
+    port = cloud.profile.entry(AGENT).port
     outward = [cloud.profile.entry(SCHEDULER).port] if both_ways else []
     if why_no_agent(cloud.cluster, cloud.profile):
-        _strike(world, PacketsDropped(_engine(cloud, pod), [(one, port) for one in schedulers], outward, seconds), [])
+        inward = [(address, port) for address in schedulers]
+        _inject_fault(world, PacketsDropped(_engine_container(cloud, pod), inward, outward, seconds), [])
         return
     rules = [
         {"way": "in", "share": 1, "addresses": schedulers, "own_ports": [port]},
         {"way": "out", "share": 1, "other_ports": outward},
     ]
-    what, witnesses = "cut off from the schedulers", [(one, there) for one in schedulers for there in outward]
-    _strike(world, PodsCutOff(job_settings(cloud), cloud.namespace, [pod.name], seconds, what, rules, witnesses), [])
+    blocked_peers = list(product(schedulers, outward))
+    description = "cut off from the schedulers"
+    fault = PodsCutOff(job_settings(cloud), cloud.namespace, [pod.name], seconds, description, rules, blocked_peers)
+    _inject_fault(world, fault, [])
 
 
 def _add_server(world: World) -> None:
+    """Scale the agents up by one replica, which becomes the one that steps call "this server"."""
     demand_open(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
-    _strike(world, fault := ScaledUp(cloud.namespace, cloud.profile.entry(AGENT).name, _LONGEST_S), [])
+    fault = ScaledUp(cloud.namespace, cloud.profile.entry(AGENT).name, _MAX_FAULT_S)
+    _inject_fault(world, fault, [])
     cloud.server = fault.added
 
 
 def _empty_dns(world: World) -> None:
-    """It is started anew with other settings, and answers every question with: no such name."""
+    """Restart the DNS server with arguments that make it return NXDOMAIN for every query."""
     cloud = cloud_of(world)
     entry = cloud.profile.entry(DNS)
     changed = {"spec": {"containers": [{"name": entry.container, "args": cloud.own.empty_dns}]}}
-    _strike(world, Released(cloud.namespace, entry.name, changed, "settings without names", _LONGEST_S), [])
+    _inject_fault(world, Released(cloud.namespace, entry.name, changed, "settings without names", _MAX_FAULT_S), [])
 
 
-def _take_address_away(world: World) -> None:
+def _remove_fallback_address(world: World) -> None:
+    """Clear the scheduler address that the gateways fall back to when service discovery fails."""
     change(world, GATEWAY, {"PROW_SCHEDULER_ADDR": ""}, "no configured address")
 
 
-def _announce(world: World, certificate: Callable[[Cloud], Mapping[str, str]]) -> None:
-    decoys.announce(world, certificate(cloud_of(world)))
+def _announce_fake_scheduler(world: World, get_certificate: Callable[[Cloud], Mapping[str, str]]) -> None:
+    """Add a fake scheduler to service discovery. It presents the certificate that `get_certificate` returns."""
+    decoys.announce(world, get_certificate(cloud_of(world)))
 
 
-def _false(certificate: Callable[[Cloud], Mapping[str, str]]) -> dict[str, VictimAction]:
+def _fake_scheduler_actions(get_certificate: Callable[[Cloud], Mapping[str, str]]) -> dict[str, VictimAction]:
+    """Return the actions, by step text, for a fake scheduler with this kind of certificate."""
     hit = Hit(Means("store command (put)"), Whom.OTHER, seconds=decoys.ANNOUNCED_S, target="one more scheduler entry")
-    return {"is announced": run(_announce, certificate).hitting(hit)}
+    return {"is announced": run(_announce_fake_scheduler, get_certificate).hitting(hit)}
 
 
-def _agent_killed(cloud: Cloud, pod: Pod) -> Fault:
+def _agent_crash_fault(cloud: Cloud, pod: Pod) -> Fault:
     return cloud.the(Workload, AGENT).lost(pod, PodLoss.CRASH)
 
 
-def _engine_killed(cloud: Cloud, pod: Pod) -> Fault:
-    return ProcessesKilled(_engine(cloud, pod), [Processes.APPLICATION])
+def _engine_crash_fault(cloud: Cloud, pod: Pod) -> Fault:
+    return ProcessesKilled(_engine_container(cloud, pod), [Processes.APPLICATION])
 
 
-def _pod_deleted(cloud: Cloud, pod: Pod) -> Fault:
+def _forced_deletion_fault(cloud: Cloud, pod: Pod) -> Fault:
     return PodDeleted(cloud.namespace, pod.name, by_force=True)
 
 
-_FORCE = Means("API (forced delete)", ("pod-deleted",))
-_CUT = Means(means.DROP.mechanism, (*means.DROP.kinds, "ways-cut"), means.NODE_AGENT, "exec (iptables)")
-_ENTRY = Hit(Means("store command (delete)"), Whom.OTHER, target="the entry of the leading scheduler")
-_ADDED = Hit(Means("API (one more replica)", ("instance-added",)), Whom.WORKLOAD, AGENT, _LONGEST_S)
+_FORCED_DELETE = Means("API (forced delete)", ("pod-deleted",))
+_PACKET_DROP = Means(means.DROP.mechanism, (*means.DROP.kinds, "ways-cut"), means.NODE_AGENT, "exec (iptables)")
+_DNS_ENTRY_HIT = Hit(Means("store command (delete)"), Whom.OTHER, target="the entry of the leading scheduler")
+_SCALE_UP_HIT = Hit(Means("API (one more replica)", ("instance-added",)), Whom.WORKLOAD, AGENT, _MAX_FAULT_S)
 
 
-def _scheduler(function: Callable[..., None], by: Means, whom: Whom = Whom.ONE) -> VictimAction:
-    return run(function).hitting(Hit(by, whom, SCHEDULER))
+def _scheduler_action(function: Callable[..., None], mechanism: Means, scope: Whom = Whom.ONE) -> VictimAction:
+    """Wrap a function as a fault action, and declare to the safety guards which schedulers it affects."""
+    return run(function).hitting(Hit(mechanism, scope, SCHEDULER))
 
 
-def _server(function: Callable[..., None], by: Means, seconds: float = 0.0) -> VictimAction:
-    return run(function).hitting(Hit(by, Whom.ONE, AGENT, seconds))
+def _server_action(function: Callable[..., None], mechanism: Means, seconds: float = 0.0) -> VictimAction:
+    """Wrap a function as a fault action, and declare to the safety guards that it affects one agent pod."""
+    return run(function).hitting(Hit(mechanism, Whom.ONE, AGENT, seconds))
 
 
 OWN = [
     Victim(
         "the leading scheduler",
         {
-            "crashes": _scheduler(_crash_leader, means.CRASH),
-            "is shut down": _scheduler(_shut_leader_down, means.DELETE),
+            "crashes": _scheduler_action(_crash_leader, means.CRASH),
+            "is shut down": _scheduler_action(_shut_leader_down, means.DELETE),
         },
-        {"freezes": _scheduler(_freeze_leader, means.FREEZE)},
+        {"freezes": _scheduler_action(_freeze_leader, means.FREEZE)},
     ),
-    Victim("one scheduler", {_REPLACED: _scheduler(_replace_one, _FORCE)}),
+    Victim("one scheduler", {_REPLACED: _scheduler_action(_replace_one_scheduler, _FORCED_DELETE)}),
     Victim(
         "every scheduler",
         {
-            f"{_REPLACED}, one after the other": _scheduler(_replace_all, means.DELETE, Whom.IN_TURN),
-            f"{_REPLACED} at once": _scheduler(_replace_together, _FORCE, Whom.ALL),
+            f"{_REPLACED}, one after the other": _scheduler_action(
+                _replace_schedulers_in_turn, means.DELETE, Whom.IN_TURN
+            ),
+            f"{_REPLACED} at once": _scheduler_action(_replace_schedulers_at_once, _FORCED_DELETE, Whom.ALL),
         },
     ),
-    Victim("the entry of a scheduler", {"is deleted from the database": run(_delete_entry).hitting(_ENTRY)}),
-    Victim("a false scheduler with a certificate of another authority", _false(decoys.of_another_authority)),
-    Victim("a false scheduler with a certificate for another name", _false(decoys.for_another_name)),
-    Victim("the gateway", {"loses its configured address": run(_take_address_away).hitting(change_of(GATEWAY))}),
-    Victim("the agent of this server", {"crashes": _server(_crash_agent, means.CRASH)}),
+    Victim(
+        "the entry of a scheduler",
+        {"is deleted from the database": run(_delete_leader_dns_entry).hitting(_DNS_ENTRY_HIT)},
+    ),
+    Victim(
+        "a false scheduler with a certificate of another authority",
+        _fake_scheduler_actions(decoys.of_another_authority),
+    ),
+    Victim("a false scheduler with a certificate for another name", _fake_scheduler_actions(decoys.for_another_name)),
+    Victim("the gateway", {"loses its configured address": run(_remove_fallback_address).hitting(change_of(GATEWAY))}),
+    Victim("the agent of this server", {"crashes": _server_action(_crash_agent, means.CRASH)}),
     Victim(
         "the engine of this server",
-        {"crashes": _server(partial(_lose_server, _engine_killed), means.CRASH)},
-        {"freezes": _server(_freeze_engine, means.FREEZE_PROCESS)},
+        {"crashes": _server_action(partial(_disrupt_server, _engine_crash_fault), means.CRASH)},
+        {"freezes": _server_action(_freeze_engine, means.FREEZE_PROCESS)},
     ),
-    Victim("this server", {_REPLACED: _server(partial(_lose_server, _pod_deleted), _FORCE)}),
+    Victim(
+        "this server", {_REPLACED: _server_action(partial(_disrupt_server, _forced_deletion_fault), _FORCED_DELETE)}
+    ),
     Victim(
         "one of the servers",  # which is "this server" from then on
-        {_CUT_OFF: _server(partial(_cut, seconds=_LONGEST_S, both_ways=True), _CUT, _LONGEST_S)},
-        {_CUT_OFF: _server(partial(_cut, both_ways=True), _CUT)},
+        {
+            _CUT_OFF: _server_action(
+                partial(_partition_server, seconds=_MAX_FAULT_S, both_ways=True), _PACKET_DROP, _MAX_FAULT_S
+            )
+        },
+        {_CUT_OFF: _server_action(partial(_partition_server, both_ways=True), _PACKET_DROP)},
     ),
-    Victim("the way to this server", troubles={"is cut": _server(partial(_cut, both_ways=False), _CUT)}),
-    Victim("a new server", {"joins": run(_add_server).hitting(_ADDED)}),
+    Victim(
+        "the way to this server",
+        troubles={"is cut": _server_action(partial(_partition_server, both_ways=False), _PACKET_DROP)},
+    ),
+    Victim("a new server", {"joins": run(_add_server).hitting(_SCALE_UP_HIT)}),
     Victim(
         "the DNS server",
         {
-            "is stopped": run(stop_all, DNS, _LONGEST_S).hitting(Hit(means.SCALE_DOWN, Whom.ALL, DNS, _LONGEST_S)),
-            "forgets every name": run(_empty_dns).hitting(Hit(means.RELEASE, Whom.WORKLOAD, DNS, _LONGEST_S)),
+            "is stopped": run(stop_all, DNS, _MAX_FAULT_S).hitting(Hit(means.SCALE_DOWN, Whom.ALL, DNS, _MAX_FAULT_S)),
+            "forgets every name": run(_empty_dns).hitting(Hit(means.RELEASE, Whom.WORKLOAD, DNS, _MAX_FAULT_S)),
             "is as before": run(announced.restore_dns).hitting(),
         },
     ),

@@ -1,4 +1,4 @@
-"""What only the cloud's features say: for each kind of gap in a sentence the words, and what they stand for."""
+"""The vocabulary of the cloud's features: the phrases that each step parameter type accepts, and their values."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from holdfast_examples.persys_cloud.binding.access import certificates, github, 
 from holdfast_examples.persys_cloud.binding.operating import announced, order_flow, parts_at_work, room, servers, trails
 from holdfast_examples.persys_cloud.binding.workloads import faulty, hidden_commands, kinds, mishaps, ordering, sights
 
-# Words that stand for themselves are listed without a meaning.
+# A mapping converts each phrase to a value. Phrases in a list are passed to the step unchanged.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subjects": {
         "the answers of all parts": parts_at_work.look_up,
@@ -50,7 +50,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     },
 }
 
-# Parameter type -> wording of release 15a9604 -> today's. The former still parses, and is not listed.
+# Parameter type -> wording in release 15a9604 -> current wording. The old wording still parses, but is not listed.
 FORMERLY: Mapping[str, Mapping[str, str]] = {
     "Unable": {
         "its agent": "the agent of this server",

@@ -1,5 +1,5 @@
-# A cloud that has only what its team has published: copy this file and put in your names.
-# What runs and what is skipped: the example's README.md. Switch on each key of `own` that your cloud has.
+# A profile for the published Persys Cloud, without the example's additions. Copy it and fill in your names.
+# The example's README.md says which scenarios are skipped. Turn on each key of `own` that your cloud supports.
 promises: [persys-cloud]
 cluster: {namespace: persys-cloud}
 workloads:

@@ -1,13 +1,13 @@
-# Every deliberate breakage of the cloud, one change each.
-#   kind     live: applied to what runs | switch: a word in SABOTAGE of persys-cloud-settings
-#   steps    what is done, in order
+# The cloud's sabotages: deliberate defects that the promises must detect, one change each.
+#   kind     live: changes the running system | switch: a name in the setting SABOTAGE of persys-cloud-settings
+#   steps    the changes to apply, in order
 #   restart  workloads that read the changed setting only at start
-#   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
+#   origin   the source of the idea; "own" means written for a promise that no other sabotage covers
 - id: PC-S-01
   kind: live
   change: "prow-scheduler: ready as soon as port 8084 accepts connections"
   must_fail: [PC-101]
-  named_cause: "counts as ready although it cannot reach the database"
+  named_cause: "is reported as ready although it cannot reach the database"
   origin: general
   steps:
     - patch:
@@ -34,7 +34,7 @@
   restart: [Deployment/prow-scheduler]
 - id: PC-S-05
   kind: switch
-  change: "drop-every-fifth: every fifth accepted order is neither handed over nor looked at again"
+  change: "drop-every-fifth: every fifth accepted order is never sent to an agent or reconciled"
   must_fail: [PC-702]
   named_cause: "an accepted order was never carried out"
   origin: general
@@ -44,7 +44,7 @@
   kind: switch
   change: "ignore-details: variables, ports, volumes and limits are not given to the engine"
   must_fail: [PC-111, PC-112]
-  named_cause: "the container lacks what was ordered"
+  named_cause: "the container lacks the ordered settings"
   origin: defect known in the real system
   steps: [{switch: ignore-details}]
   restart: [StatefulSet/persys-agent]
@@ -58,9 +58,9 @@
   restart: [Deployment/prow-scheduler]
 - id: PC-S-08
   kind: live
-  change: "COORDINATION=off: no leader, and records are written a moment late, without looking whether they have changed"
+  change: "COORDINATION=off: no leader election, and records are written after a delay, without a check for conflicts"
   must_fail: [PC-117, PC-305, PC-652]
-  named_cause: "two schedulers lead at the same time"
+  named_cause: "several schedulers claim to be the leader"
   origin: defect known in the real system
   steps: [{settings: {COORDINATION: "off"}}]
   restart: [Deployment/prow-scheduler]
@@ -92,21 +92,21 @@
   kind: live
   change: "PROW_TLS_VERIFY=off"
   must_fail: [PC-202]
-  named_cause: "a request was sent to a scheduler that could not prove who it is"
+  named_cause: "a request was sent to a scheduler with an invalid certificate"
   origin: general
   steps: [{settings: {PROW_TLS_VERIFY: "off"}}]
   restart: [Deployment/api-gateway]
 - id: PC-S-13
   kind: live
-  change: "PROW_CLIENT_CERT=optional: the caller is not checked either"
+  change: "PROW_CLIENT_CERT=optional: schedulers check neither that there is a certificate nor the caller's name"
   must_fail: [PC-203]
-  named_cause: "An order past the gateway with the certificate of a customer was accepted"
+  named_cause: "An order sent directly to a scheduler with the certificate of a customer was accepted"
   origin: general
   steps: [{settings: {PROW_CLIENT_CERT: "optional"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-14
   kind: switch
-  change: "sign-body-only: neither method nor page counts when an agent checks a signature"
+  change: "sign-body-only: an agent ignores the method and the path when it checks a signature"
   must_fail: [PC-205]
   named_cause: "A command with a signature made for another address was accepted"
   origin: defect known in the real system
@@ -114,7 +114,7 @@
   restart: [StatefulSet/persys-agent]
 - id: PC-S-15
   kind: live
-  change: "REPLAY_CHECK=off: neither age nor repetition of a command is checked"
+  change: "REPLAY_CHECK=off: expired and replayed commands are accepted"
   must_fail: [PC-206]
   named_cause: "A command that was sent before was accepted"
   origin: defect known in the real system
@@ -122,7 +122,7 @@
   restart: [Deployment/prow-scheduler, StatefulSet/persys-agent]
 - id: PC-S-17
   kind: switch
-  change: "careless-log: in place of refusing a message without a signature in its log, the agent logs its key"
+  change: "careless-log: for an unsigned message, the agent logs its key instead of the rejection"
   must_fail: [PC-213]
   named_cause: "password found in the log"
   origin: defect known in the real system
@@ -130,15 +130,15 @@
   restart: [StatefulSet/persys-agent]
 - id: PC-S-18
   kind: switch
-  change: "state-not-stored: the state of a sign-in is not saved"
+  change: "state-not-stored: the OAuth state of a sign-in is not saved"
   must_fail: [PC-221]
-  named_cause: "somebody who comes back from GitHub is refused"
+  named_cause: "the gateway rejected the OAuth callback"
   origin: defect known in the real system
   steps: [{switch: state-not-stored}]
   restart: [Deployment/api-gateway]
 - id: PC-S-19
   kind: switch
-  change: "trust-anyone: neither the state of a sign-in nor the signature of a token is checked"
+  change: "trust-anyone: neither the OAuth state of a sign-in nor the signature of a token is checked"
   must_fail: [PC-222]
   named_cause: "A forged sign-in with an unknown ticket was accepted"
   origin: defect known in the real system
@@ -146,23 +146,23 @@
   restart: [Deployment/api-gateway]
 - id: PC-S-22
   kind: switch
-  change: "announce-forever: the entry of a scheduler does not expire and is not withdrawn"
+  change: "announce-forever: a scheduler's DNS entry does not expire and is not withdrawn"
   must_fail: [PC-302]
-  named_cause: "a scheduler that is gone is still listed"
+  named_cause: "a scheduler that is down is still listed in DNS"
   origin: defect known in the real system
   steps: [{switch: announce-forever}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-23
   kind: switch
-  change: "first-address-only: the gateway keeps to the first address that it ever found"
+  change: "first-address-only: the gateway only uses the first scheduler address that it ever found"
   must_fail: [PC-304, PC-306]
-  named_cause: "the gateway goes on calling a scheduler that is gone"
+  named_cause: "the gateway keeps calling a scheduler that no longer exists"
   origin: defect known in the real system
   steps: [{switch: first-address-only}]
   restart: [Deployment/api-gateway]
 - id: PC-S-24
   kind: live
-  change: "DISPATCH=inline: the order is answered when the work is done, and called failed after the agent's time-out"
+  change: "DISPATCH=inline: the response waits until the workload has started, and a timeout marks it as failed"
   must_fail: [PC-401]
   named_cause: "the customer had to wait"
   origin: defect known in the real system
@@ -170,17 +170,17 @@
   restart: [Deployment/prow-scheduler]
 - id: PC-S-25
   kind: switch
-  change: "keep-output: at each look the output is appended to the record and to a list in memory"
+  change: "keep-output: at each poll, the output is appended to the record and to a list in memory"
   must_fail: [PC-404, PC-707]
-  named_cause: "the record grows with what a workload prints"
+  named_cause: "the database record grows with the workload's output"
   origin: defect known in the real system
   steps: [{switch: keep-output}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-27
   kind: live
-  change: "RETRY_POLICY=endless: neither pause nor limit"
+  change: "RETRY_POLICY=endless: retries have no backoff and no limit"
   must_fail: [PC-505]
-  named_cause: "a hopeless workload is tried again and again"
+  named_cause: "a workload that cannot start is retried beyond the limit"
   origin: defect known in the real system
   steps: [{settings: {RETRY_POLICY: "endless"}}]
   restart: [Deployment/prow-scheduler]
@@ -188,7 +188,7 @@
   kind: live
   change: "REPAIR=log-only: repairs are decided and logged, not carried out"
   must_fail: [PC-501, PC-508]
-  named_cause: "the loss was noticed, but nothing was repaired"
+  named_cause: "the platform noticed that the container is down, but did not repair it"
   origin: defect known in the real system
   steps: [{settings: {REPAIR: "log-only"}}]
   restart: [Deployment/prow-scheduler]
@@ -204,29 +204,29 @@
   kind: switch
   change: "clean-start: an agent that starts removes every container it finds"
   must_fail: [PC-503]
-  named_cause: "the container of somebody else was stopped or removed"
+  named_cause: "a container that the platform does not manage was stopped or removed"
   origin: defect known in the real system
   steps: [{switch: clean-start}]
   restart: [StatefulSet/persys-agent]
 - id: PC-S-32
   kind: switch
-  change: "validate-late: an order is stored before it is checked, and a fault is answered with the text of the exception"
+  change: "validate-late: an order is stored before it is validated, and the error response shows the raw exception"
   must_fail: [PC-601]
-  named_cause: "a refused request left a record"
+  named_cause: "a rejected request left a record"
   origin: defect known in the real system
   steps: [{switch: validate-late}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-33
   kind: switch
-  change: "git-by-shell: the command that clones a repository is one text given to a shell"
+  change: "git-by-shell: the command that clones a repository is passed to a shell without quoting"
   must_fail: [PC-602]
-  named_cause: "text from an order has made a file"
+  named_cause: "a command injected into an order created a file"
   origin: defect known in the real system
   steps: [{switch: git-by-shell}]
   restart: [StatefulSet/persys-agent]
 - id: PC-S-34
   kind: switch
-  change: "refusal-marks-unhealthy: a scheduler that refuses a request is not used for 15 s"
+  change: "refusal-marks-unhealthy: a scheduler that rejects a request is not used for 15 s"
   must_fail: [PC-601]
   named_cause: "the schedulers were taken out of service"
   origin: defect known in the real system
@@ -234,7 +234,7 @@
   restart: [Deployment/api-gateway]
 - id: PC-S-36
   kind: switch
-  change: "ack-before-store: an order is answered first and stored afterwards, errors ignored"
+  change: "ack-before-store: an order is confirmed before it is stored, and errors are ignored"
   must_fail: [PC-623]
   named_cause: "an accepted order was lost"
   origin: general
@@ -244,7 +244,7 @@
   kind: switch
   change: "name-fragment: containers are found by a part of their name"
   must_fail: [PC-503]
-  named_cause: "the container of somebody else was stopped or removed"
+  named_cause: "a container that the platform does not manage was stopped or removed"
   origin: general
   steps: [{switch: name-fragment}]
   restart: [StatefulSet/persys-agent]
@@ -258,7 +258,7 @@
   restart: [Deployment/api-gateway]
 - id: PC-S-42
   kind: switch
-  change: "ids-in-figures: order and repair figures carry the workload's id in place of their labels"
+  change: "ids-in-figures: order and repair metrics use the workload's id as a label"
   must_fail: [PC-801]
   named_cause: "every workload adds new series"
   origin: defect known in the real system
@@ -266,7 +266,7 @@
   restart: [Deployment/prow-scheduler]
 - id: PC-S-43
   kind: switch
-  change: "drop-request-id: the gateway does not pass the request number on"
+  change: "drop-request-id: the gateway does not forward the request ID"
   must_fail: [PC-802]
   named_cause: "cannot be found in the log of scheduler under its request ID"
   origin: general
@@ -274,17 +274,17 @@
   restart: [Deployment/api-gateway]
 - id: PC-S-44
   kind: live
-  change: "COREDNS_ADDR=coredns:54: nobody answers there, and the gateway gets by on the configured address"
+  change: "COREDNS_ADDR=coredns:54: nothing listens there, so the gateway falls back to its configured address"
   must_fail: [PC-303]
-  named_cause: "uses the source fallback"
+  named_cause: "finds its scheduler by fallback instead of discovery"
   origin: own
   steps: [{settings: {COREDNS_ADDR: "coredns:54"}}]
   restart: [Deployment/api-gateway]
 - id: PC-S-45
   kind: live
-  change: "FAILOVER_AFTER_S=3600: the workloads of a silent server are left there for an hour"
+  change: "FAILOVER_AFTER_S=3600: the workloads of an unreachable server are left there for an hour"
   must_fail: [PC-509]
-  named_cause: "it stays on the lost server"
+  named_cause: "the workload is still assigned to the lost server"
   origin: own
   steps: [{settings: {FAILOVER_AFTER_S: "3600"}}]
   restart: [Deployment/prow-scheduler]
@@ -292,7 +292,7 @@
   kind: live
   change: "PROW_DEADLINE_S=30: the gateway waits for a scheduler that hangs"
   must_fail: [PC-621]
-  named_cause: "a customer had no answer for"
+  named_cause: "a customer got no response for"
   origin: own
   steps: [{settings: {PROW_DEADLINE_S: "30"}}]
   restart: [Deployment/api-gateway]
@@ -300,13 +300,13 @@
   kind: live
   change: "PLACEMENT=first: the first active server gets every workload, whatever it needs"
   must_fail: [PC-651, PC-654]
-  named_cause: "by the record it is on"
+  named_cause: "according to the record, the workload is on"
   origin: own
   steps: [{settings: {PLACEMENT: "first"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-48
   kind: live
-  change: "DRAIN_S=0: an instance closes its ports while requests are still sent to it"
+  change: "DRAIN_S=0: a pod closes its ports while requests are still sent to it"
   must_fail: [PC-710]
   named_cause: "requests failed"
   origin: own

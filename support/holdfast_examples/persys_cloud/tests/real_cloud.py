@@ -1,6 +1,6 @@
-"""The cloud as real processes: etcd, a gateway, two schedulers, two agents and the stand-in for GitHub.
+"""Runs the cloud as local processes: etcd, a gateway, two schedulers, two agents and the GitHub stub.
 
-Each agent has a stand-in for its engine, and there is no DNS server: the gateway uses its configured address.
+Each agent has a fake container engine. There is no DNS server, so the gateway uses its fallback address.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from ref_testing import HERE, PYTHON, free_port, surroundings, until
 HOME = Path(__file__).parents[1]
 WEB, JOB = "localhost/persys-web:1", "localhost/persys-batch:1"
 SERVERS = ("persys-agent-0", "persys-agent-1")
-# Shorter than delivered where tests wait for it, longer where the tests' machine may be too busy for it.
+# Intervals that the tests wait for are shorter than in the manifests. Timeouts are longer, for busy machines.
 _TIMES = {
     "MONITOR_INTERVAL_S": "0.2",
     "RECONCILE_INTERVAL_S": "0.2",
@@ -35,38 +35,51 @@ _TIMES = {
 
 
 def etcd() -> Path:
-    """Debian's, or the one that the embedded platform has built."""
-    found = [*filter(None, [shutil.which("etcd")]), *sorted(Path.home().glob(".cache/holdfast/programs/kube-*"))]
-    assert found, "etcd is missing: apt-get install etcd-server"
-    return Path(found[0])
+    """Return the path of the etcd on the PATH, or else of the one that the embedded platform has built."""
+    if installed := shutil.which("etcd"):
+        return Path(installed)
+    built = sorted(Path.home().glob(".cache/holdfast/programs/kube-*"))
+    assert built, "etcd is missing: apt-get install etcd-server"
+    return built[0]
 
 
-def certify(folder: Path, name: str, authority: Path | None = None) -> Path:
-    """A folder with tls.crt and tls.key for a name, and the authority's ca.crt; without one it is its own."""
-    (own := folder / name).mkdir()
+def create_certificate(folder: Path, name: str, authority: Path | None = None) -> Path:
+    """Create and return a subfolder with tls.crt, tls.key and ca.crt. Without `authority`, it is self-signed."""
+    cert_dir = folder / name
+    cert_dir.mkdir()
     signer = ["-CA", authority / "tls.crt", "-CAkey", authority / "tls.key"] if authority else []
-    made = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", f"/CN={name}"]
-    files = ["-addext", f"subjectAltName=DNS:{name},IP:{HERE}", "-keyout", own / "tls.key", "-out", own / "tls.crt"]
-    subprocess.run(["openssl", "req", *made, *files, *signer], check=True, capture_output=True)
-    shutil.copy((authority or own) / "tls.crt", own / "ca.crt")
-    return own
+    key_options = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", f"/CN={name}"]
+    files = [
+        "-addext",
+        f"subjectAltName=DNS:{name},IP:{HERE}",
+        "-keyout",
+        cert_dir / "tls.key",
+        "-out",
+        cert_dir / "tls.crt",
+    ]
+    subprocess.run(["openssl", "req", *key_options, *files, *signer], check=True, capture_output=True)
+    shutil.copy((authority or cert_dir) / "tls.crt", cert_dir / "ca.crt")
+    return cert_dir
 
 
 class Cloud:
-    """All its programs; they end with `ending`."""
+    """The cloud's running processes, which are killed when `exit_stack` closes."""
 
-    def __init__(self, folder: Path, ending: ExitStack) -> None:
-        self._folder, self._ending, self._numbers = folder, ending, itertools.count(1)
-        self.authority = certify(folder, "authority")
-        database, github, central, secure, self.door = (free_port() for _ in range(5))
+    def __init__(self, folder: Path, exit_stack: ExitStack) -> None:
+        self._folder, self._exit_stack, self._numbers = folder, exit_stack, itertools.count(1)
+        self.authority = create_certificate(folder, "authority")
+        database, github, central, secure, self.gateway_port = (free_port() for _ in range(5))
         peers = f"--listen-peer-urls=http://{HERE}:{free_port()}"
         clients = [f"--{which}-client-urls=http://{HERE}:{database}" for which in ("listen", "advertise")]
         unsynced = "--unsafe-no-fsync"  # a heartbeat has one second, which a busy disk must not use up
-        self._run(["etcd", f"--data-dir={folder}/etcd", unsynced, peers, *clients], executable=etcd())
+        self._spawn(["etcd", f"--data-dir={folder}/etcd", unsynced, peers, *clients], executable=etcd())
         documents = yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
         image = surroundings(HOME / "requirements.txt")
-        self._told = {name: value for one in documents for name, value in one.get("data", {}).items()} | _TIMES | image
-        self._told |= {
+        self._environment: dict[str, str] = {}
+        for document in documents:
+            self._environment |= document.get("data", {})
+        self._environment |= _TIMES | image
+        self._environment |= {
             "PYTHONPATH": f"{image['PYTHONPATH']}:{HOME / 'app'}",
             "LISTEN_ADDRESS": HERE,
             "POD_IP": HERE,
@@ -76,76 +89,93 @@ class Cloud:
             "CENTRAL_URL": f"http://{HERE}:{central}",
             "GITHUB_URL": f"http://{HERE}:{github}",
             "COMPOSE_ROOT": str(HOME / "images"),
-            "AGENT_SECRET": base64.b64encode(b"k" * 32).decode(),  # bytes, as the next
+            "AGENT_SECRET": base64.b64encode(b"k" * 32).decode(),
             "JWT_KEY": "j" * 32,
             "GITHUB_CLIENT_SECRET": "of the application",
         }
-        self.github = self._start("github", "github-stub", PORT=str(github))
-        own = str(certify(folder, "prow-scheduler", self.authority))
+        self.github = self._start_program("github", "github-stub", PORT=str(github))
+        cert_dir = str(create_certificate(folder, "prow-scheduler", self.authority))
         self.schedulers = [
-            self._start("scheduler", "scheduler-a", CERTIFICATES=own, PORT=str(central), SECURE_PORT=str(secure)),
-            self._start("scheduler", "scheduler-b", CERTIFICATES=own, SECURE_PORT=str(free_port())),
+            self._start_program(
+                "scheduler", "scheduler-a", CERTIFICATES=cert_dir, PORT=str(central), SECURE_PORT=str(secure)
+            ),
+            self._start_program("scheduler", "scheduler-b", CERTIFICATES=cert_dir, SECURE_PORT=str(free_port())),
         ]
-        self.agents = {name: self._server(name) for name in SERVERS}
-        own = str(certify(folder, "api-gateway", self.authority))
-        self.gateway = self._start("gateway", "gateway", CERTIFICATES=own, SECURE_PORT=str(self.door))
+        self.agents = {name: self._start_server(name) for name in SERVERS}
+        cert_dir = str(create_certificate(folder, "api-gateway", self.authority))
+        self.gateway = self._start_program(
+            "gateway", "gateway", CERTIFICATES=cert_dir, SECURE_PORT=str(self.gateway_port)
+        )
         for program in (self.github, *self.schedulers, *self.agents.values(), self.gateway):
             until(program.ready)
-        self.customer = self.caller("customer-anna", self.door)
+        self.customer = self.caller("customer-anna", self.gateway_port)
 
-    def _run(self, command: list[Any], **options: Any) -> None:
+    def _spawn(self, command: list[Any], **options: Any) -> None:
+        """Start a background process, and kill it at the end."""
         process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, **options)
-        self._ending.callback(process.wait)
-        self._ending.callback(process.kill)
+        self._exit_stack.callback(process.wait)
+        self._exit_stack.callback(process.kill)
 
-    def _start(self, module: str, name: str, **settings: str) -> Program:
-        told = self._told | {"HOSTNAME": name, "PORT": str(free_port())} | settings
-        program = Program(f"persys_cloud.{module}", self._folder, told)
-        self._ending.callback(program.kill)
+    def _start_program(self, module: str, name: str, **settings: str) -> Program:
+        """Start one of the cloud's programs under the host name `name`, and kill it at the end."""
+        environment = self._environment | {"HOSTNAME": name, "PORT": str(free_port())} | settings
+        program = Program(f"persys_cloud.{module}", self._folder, environment)
+        self._exit_stack.callback(program.kill)
         return program
 
-    def _server(self, name: str) -> Program:
+    def _start_server(self, name: str) -> Program:
+        """Start a fake container engine and its agent, and return the agent."""
         socket = self._folder / f"{name}.sock"
-        self._run([PYTHON, HOME / "tests" / "small_engine.py", socket, HERE, self._folder / name], env=self._told)
-        return self._start("agent", name, ENGINE_SOCKET=str(socket))
+        self._spawn(
+            [PYTHON, HOME / "tests" / "small_engine.py", socket, HERE, self._folder / name], env=self._environment
+        )
+        return self._start_program("agent", name, ENGINE_SOCKET=str(socket))
 
-    def caller(self, name: str, port: int | str, *, known: bool = True) -> httpx.Client:
-        """Somebody with a new certificate, of the platform's authority or not, at a port with TLS."""
-        (folder := self._folder / str(next(self._numbers))).mkdir()
-        own = certify(folder, name, self.authority if known else None)
+    def caller(self, name: str, port: int | str, *, trusted: bool = True) -> httpx.Client:
+        """Return an HTTPS client with a new certificate for `name`, signed by the platform's CA if `trusted`."""
+        folder = self._folder / str(next(self._numbers))
+        folder.mkdir()
+        cert_dir = create_certificate(folder, name, self.authority if trusted else None)
         context = ssl.create_default_context(cafile=self.authority / "tls.crt")
-        context.load_cert_chain(own / "tls.crt", own / "tls.key")
+        context.load_cert_chain(cert_dir / "tls.crt", cert_dir / "tls.key")
         return httpx.Client(base_url=f"https://{HERE}:{port}", verify=context, trust_env=False, timeout=60)
 
     def engine(self, server: str) -> httpx.Client:
-        """Past the platform."""
+        """Return a client for a server's container engine, which bypasses the platform."""
         return httpx.Client(
             base_url="http://engine", transport=httpx.HTTPTransport(uds=f"{self._folder}/{server}.sock")
         )
 
     def containers(self, name: str) -> list[tuple[str, str]]:
-        """Server and state of each container of a workload."""
-        listed = {server: self.engine(server).get("/containers/json").json() for server in SERVERS}
-        return [
-            (server, one["State"]) for server in listed for one in listed[server] if one["Labels"]["workloadId"] == name
-        ]
+        """Return (server, state) for each container of a workload."""
+        states = []
+        for server in SERVERS:
+            for container in self.engine(server).get("/containers/json").json():
+                if container["Labels"]["workloadId"] == name:
+                    states.append((server, container["State"]))
+        return states
 
-    def new(self, **fields: Any) -> dict[str, Any]:
-        """An order of a web server, or of what the fields say."""
+    def order_body(self, **fields: Any) -> dict[str, Any]:
+        """Return the body of a new order for a web server, with `fields` overriding the defaults."""
         return {"id": f"w-{next(self._numbers)}", "name": "test", "type": "docker-container", "image": WEB} | fields
 
     def order(self, **fields: Any) -> str:
-        """The id of such an order, which was accepted."""
+        """Order a workload through the gateway, and return its id."""
         return str(
-            self.customer.post("/workloads/schedule", json=self.new(**fields)).raise_for_status().json()["workloadId"]
+            self.customer.post("/workloads/schedule", json=self.order_body(**fields))
+            .raise_for_status()
+            .json()["workloadId"]
         )
 
-    def comes_to_be(self, name: str, **fields: Any) -> Any:
-        """A workload, as soon as it has these values."""
-        return until(
-            lambda: fields.items() <= (told := self.customer.get(f"/workloads/{name}").json()).items() and told
-        )
+    def wait_for_record(self, name: str, **fields: Any) -> Any:
+        """Wait until a workload's record has these field values, and return the record."""
+
+        def matching_record() -> Any:
+            record = self.customer.get(f"/workloads/{name}").json()
+            return record if fields.items() <= record.items() else None
+
+        return until(matching_record)
 
     def remove(self, *names: str) -> None:
-        """Returns when they are gone."""
+        """Delete the workloads, and wait until they are gone."""
         until(lambda: all([self.customer.delete(f"/workloads/{name}").status_code == 404 for name in names]))  # noqa: C419

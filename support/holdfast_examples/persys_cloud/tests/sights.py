@@ -1,4 +1,4 @@
-"""What the cloud's witnesses say when all is as promised; each test and control changes one thing of it."""
+"""Sample states of a cloud that keeps its promises. Each test and control changes one detail of them."""
 
 from __future__ import annotations
 
@@ -27,10 +27,12 @@ from holdfast_examples.persys_cloud.binding.workloads.stories import Change, Sto
 
 
 def answer(status: int = 200, headers: dict[str, str] | None = None, **body: Any) -> HttpResponse:
+    """Build a response to an order, with the keyword arguments as its JSON body."""
     return HttpResponse("POST", "/workloads/schedule", status, json.dumps(body), headers or {}, 0.01)
 
 
 def asked(start: float, outcome: Outcome = "ok", took: float = 0.01, status: int = 200, error: str = "") -> Attempt:
+    """Build a probe's attempt that began at `start` and lasted `took` seconds."""
     return Attempt("page", round(start * 10), start, start, start + took, outcome, error, status)
 
 
@@ -53,6 +55,7 @@ START, END = Event("w", "c1", "start", 1.0), Event("w", "c1", "die", 10.0)
 
 
 def story(*changes: tuple[str, float], order: Order = ORDER, events: tuple[Event, ...] = (START,)) -> Story:
+    """Build a status history that begins with Scheduled, followed by these (status, time) pairs."""
     return Story(order, [Change(status, "because", at) for status, at in (("Scheduled", 0.0), *changes)], events)
 
 
@@ -77,6 +80,7 @@ _HOST = {
 
 
 def details(variables: dict[str, str] | None = None, **host: Any) -> Details:
+    """Build a workload's settings as ordered, optionally with other variables or HostConfig fields."""
     engine = {
         "Config": {"Image": "web", "Cmd": ["/bin/web"]},
         "HostConfig": _HOST | host,
@@ -97,17 +101,21 @@ LISTED = Listed({"s1": "10.0.0.1:8085"}, {"s1": "10.0.0.1:8085"}, ["s1"], ["s1"]
 
 
 def in_use(source: str = "discovery", address: str = "10.0.0.1:8085") -> InUse:
+    """Build the state of a gateway that found the scheduler at `address` through `source`."""
     page = answer(source=source, prow_scheduler=address, schedulers=[{"address": address}])
     return InUse({"g1": page}, {"g1": answer(headers={"x-instance": "s1"})}, LISTED.named, ["g1"])
 
 
 def commands(key: bytes = b"key") -> Commands:
+    """Build a run command that is signed with `key`. Only the default key is valid."""
     stamp = {"x-persys-sender": "s1", "x-persys-timestamp": "1", "x-persys-nonce": "n"}
     headers = stamp | {"x-persys-signature": signature(key, "POST", "/docker/run", "t-1", list(stamp.values()), "{}")}
     return Commands([{"line": "POST /docker/run HTTP/1.1", "headers": headers, "body": "{}"}], "t-1", b"key")
 
 
 def comparison(label: str = "accepted", counted: float = 3) -> Comparison:
+    """Build metrics in which the count of accepted orders should rise from 1 to 3, and `label` is now at `counted`."""
+
     def figures(label: str, orders: float) -> Figures:
         others = {"database": "etcd_server_has_leader", "DNS server": "coredns_dns_requests_total"}
         pages = {(part, "one"): {(name, ""): 1.0} for part, name in others.items()}
@@ -118,10 +126,13 @@ def comparison(label: str = "accepted", counted: float = 3) -> Comparison:
 
 
 def level(megabytes: int = 70, files: int = 12, records: int = 0, at: float = 0.0) -> Level:
+    """Build the resource usage of a platform with one scheduler and one server."""
     return Level(Sample(at, {"s1": {MEMORY: megabytes * 2**20, FILES: files, THREADS: 5}}), {"a": 4000}, records)
 
 
 def trail(placed_at: int = 1, severity: str = "INFO") -> Trail:
+    """Build the log lines of a repaired order, whose event "placed" is logged at second `placed_at`."""
+
     def line(event: str, second: int) -> dict[str, str]:
         return {
             "event": event,

@@ -1,4 +1,4 @@
-"""What the scheduler makes of a container that is being deleted while it looks."""
+"""The scheduler's decisions about a container that is being deleted while it is polled."""
 
 from types import SimpleNamespace
 
@@ -11,17 +11,17 @@ SETTINGS = SimpleNamespace(launch_grace_s=0, retry_policy="limited", retry_max=5
 
 
 @pytest.mark.parametrize(
-    ("looks", "actions"),
+    ("states", "actions"),
     [
         (["exited", "exited"], ["", "Restart"]),
         (["exited", None], ["", "Recreate"]),
         (["stopping", "stopping", "removing", None], ["", "", "", "Recreate"]),
     ],
 )
-def test_only_a_container_that_has_ended_and_stays_is_started_again(looks, actions):
-    workload, done = Workload.model_construct(id="web", status="Running", has_run=True), []
-    for state in looks:
-        seen = Seen([{"status": state, "services": 1, "exitCode": 0}] if state else [])
-        workload, action = decide(workload, seen, SETTINGS)
-        done.append(action)
-    assert done == actions
+def test_an_exited_container_is_restarted_only_if_it_is_not_being_deleted(states, actions):
+    workload, decided = Workload.model_construct(id="web", status="Running", has_run=True), []
+    for state in states:
+        report = Seen([{"status": state, "services": 1, "exitCode": 0}] if state else [])
+        workload, action = decide(workload, report, SETTINGS)
+        decided.append(action)
+    assert decided == actions

@@ -1,4 +1,4 @@
-"""What would only fail in a cluster: the files of the image, the archive of workloads, the pods."""
+"""Static checks of the image, the workload archive and the manifests, whose errors would only show in a cluster."""
 
 from __future__ import annotations
 
@@ -19,10 +19,11 @@ HOME = Path(__file__).parents[1]
 
 
 def documents(name: str) -> list[Any]:
+    """Return the documents of a YAML file in the example's folder."""
     return list(yaml.safe_load_all((HOME / name).read_text()))
 
 
-def test_the_image_copies_what_it_is_given_and_nothing_else() -> None:
+def test_the_containerfile_copies_exactly_the_declared_files() -> None:
     (entry,) = documents("images.yaml")[0]
     lines = re.findall(r"^COPY (?:--\S+ )?(.*) \S+$", (HOME / entry["containerfile"]).read_text(), re.MULTILINE)
     assert {word for line in lines for word in line.split()} == {*entry["files"], "packages"}
@@ -37,25 +38,27 @@ def test_the_archive_of_workloads_has_every_layer_under_its_digest(tmp_path: Pat
         busybox, HOME / "images" / "workloads"
     )
     with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
-        files = {one.name: file.read() for one in archive if (file := archive.extractfile(one))}
+        files = {member.name: file.read() for member in archive if (file := archive.extractfile(member))}
     for image in json.loads(files["manifest.json"]):
-        described = json.loads(files[image["Config"]])
+        config = json.loads(files[image["Config"]])
         digests = [f"sha256:{hashlib.sha256(files[layer]).hexdigest()}" for layer in image["Layers"]]
-        assert described["rootfs"]["diff_ids"] == digests
+        assert config["rootfs"]["diff_ids"] == digests
         with tarfile.open(fileobj=io.BytesIO(files[image["Layers"][0]])) as layer:
-            assert {described["config"]["Cmd"][0].lstrip("/"), "bin/sh", "www/cgi-bin/env"} <= set(layer.getnames())
+            assert {config["config"]["Cmd"][0].lstrip("/"), "bin/sh", "www/cgi-bin/env"} <= set(layer.getnames())
 
 
-def test_every_certificate_that_a_pod_mounts_is_made_at_delivery() -> None:
-    mounted = re.findall(r"secret: \{name: ([\w-]+)\}", "".join(one.read_text() for one in HOME.glob("manifests/*")))
+def test_every_mounted_certificate_is_generated_at_deployment() -> None:
+    mounted = re.findall(
+        r"secret: \{name: ([\w-]+)\}", "".join(manifest.read_text() for manifest in HOME.glob("manifests/*"))
+    )
     assert mounted
     assert set(mounted) <= documents("secrets.yaml")[0].keys()
 
 
-def test_the_agent_is_told_what_it_needs_and_shares_the_socket_of_its_engine() -> None:
+def test_the_agent_gets_its_required_settings_and_shares_the_engine_socket() -> None:
     agent, engine = documents("manifests/servers.yaml")[1]["spec"]["template"]["spec"]["containers"]
-    told = {one["name"] for one in agent["env"]} | documents("manifests/settings.yaml")[1]["data"].keys()
-    assert {name.upper() for name, field in Agent.model_fields.items() if field.is_required()} <= told
+    provided = {variable["name"] for variable in agent["env"]} | documents("manifests/settings.yaml")[1]["data"].keys()
+    assert {name.upper() for name, field in Agent.model_fields.items() if field.is_required()} <= provided
     socket = Path(Agent.model_fields["engine_socket"].default)
     shared = {"name": "socket", "mountPath": str(socket.parent)}
     assert shared in agent["volumeMounts"]

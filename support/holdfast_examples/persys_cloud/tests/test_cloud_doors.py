@@ -1,4 +1,4 @@
-"""The cloud's scenarios against its real processes, with the example's doors shut."""
+"""Runs the cloud's scenarios against local processes, with the example's optional features off in the profile."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from real_cloud import Cloud, certify
+from real_cloud import Cloud, create_certificate
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.profiles import load_profile
@@ -24,10 +24,10 @@ from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]
 EXAMPLE, PUBLISHED = load_profile("persys-cloud"), published("persys-cloud")
-# Not those of PC-101: they need Kubernetes' own objects, or the DNS server.
+# The scenarios of PC-101 are left out, because they need Kubernetes objects or the DNS server.
 HARMLESS = [
-    pytest.param(one, tags, id=one.name)
-    for one, tags in scenarios("persys-cloud")
+    pytest.param(scenario, tags, id=scenario.name)
+    for scenario, tags in scenarios("persys-cloud")
     if not tags & {"disruptive", "PC-101"}
 ]
 
@@ -35,10 +35,11 @@ HARMLESS = [
 @pytest.fixture(scope="module")
 @marks_tests("servers")
 def near() -> Iterator[NearSystem]:
-    with tempfile.TemporaryDirectory(prefix="cloud-") as folder, ExitStack() as ending:
-        cloud = Cloud(Path(folder), ending)
+    """Start the cloud as local processes, and yield a runner for scenarios against it."""
+    with tempfile.TemporaryDirectory(prefix="cloud-") as folder, ExitStack() as exit_stack:
+        cloud = Cloud(Path(folder), exit_stack)
         scheduler = cloud.schedulers[0].settings
-        ports = {"api-gateway:8551": cloud.door, "prow-scheduler:8085": int(scheduler["SECURE_PORT"])}
+        ports = {"api-gateway:8551": cloud.gateway_port, "prow-scheduler:8085": int(scheduler["SECURE_PORT"])}
         secrets = {"persys-ca/ca.crt": (cloud.authority / "tls.crt").read_text()}
         for secret, name in {
             "customer": "customer",
@@ -46,30 +47,32 @@ def near() -> Iterator[NearSystem]:
             "expired": "a",
             "server-only": "b",
         }.items():
-            own = certify(Path(folder), name, cloud.authority)
-            secrets |= {f"{secret}-tls/{file}": (own / file).read_text() for file in ("tls.crt", "tls.key")}
+            cert_dir = create_certificate(Path(folder), name, cloud.authority)
+            secrets |= {f"{secret}-tls/{file}": (cert_dir / file).read_text() for file in ("tls.crt", "tls.key")}
         yield NearSystem(ports, {}, secrets)
 
 
-def as_published(question: Json, answer: Json) -> Json:
-    """Fails the test at anything but the lists of servers and workloads."""
-    if question["method"] != "GET" or not question["url"].endswith(("/nodes", "/workloads")):
-        pytest.fail(f"{question['method']} {question['url']} was asked")
-    return answer
+def as_published(request: Json, response: Json) -> Json:
+    """Pass on the responses for the server and workload lists, and fail the test on any other request."""
+    if request["method"] != "GET" or not request["url"].endswith(("/nodes", "/workloads")):
+        pytest.fail(f"unexpected request: {request['method']} {request['url']}")
+    return response
 
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)
-def test_it_passes_or_is_skipped_for_a_door_of_its_tags(near: NearSystem, scenario: Any, tags: set[str]) -> None:
+def test_a_scenario_passes_or_is_skipped_for_a_feature_in_its_tags(
+    near: NearSystem, scenario: Any, tags: set[str]
+) -> None:
     reasons = set(map(PUBLISHED.lacking, shut_for(PUBLISHED, tags)))
     assert near.play(scenario, PUBLISHED, as_published) in (reasons or {PASSED})
 
 
-def test_the_check_after_each_scenario_uses_no_shut_door(near: NearSystem) -> None:
+def test_the_health_check_after_each_scenario_uses_no_disabled_feature(near: NearSystem) -> None:
     assert near.begin(PUBLISHED, as_published).installation.unserved() == []
 
 
 @pytest.mark.parametrize(
-    ("door", "use"),
+    ("feature", "use"),
     [
         ("workload_routes", lambda cloud: cloud.ask(cloud.gateway.to("DELETE", "/workloads/hf-1"))),
         ("stop_and_start", lambda cloud: cloud.ask(cloud.gateway.to("PUT", "/workloads/hf-1/desired-state"))),
@@ -82,19 +85,21 @@ def test_the_check_after_each_scenario_uses_no_shut_door(near: NearSystem) -> No
         ("cloud_telemetry", lambda cloud: cloud.lines("scheduler")),
     ],
 )
-def test_each_door_skips_by_itself(near: NearSystem, door: str, use: Callable[[PersysCloud], object]) -> None:
-    one_shut = EXAMPLE.model_copy(update={"own": EXAMPLE.own | {door: False}})
-    with pytest.raises(Skipped, match=rf"\(profile key own\.{door}\)"):
-        use(cloud_of(near.begin(one_shut, as_published)))
+def test_using_a_disabled_feature_skips_the_scenario(
+    near: NearSystem, feature: str, use: Callable[[PersysCloud], object]
+) -> None:
+    profile = EXAMPLE.model_copy(update={"own": EXAMPLE.own | {feature: False}})
+    with pytest.raises(Skipped, match=rf"\(profile key own\.{feature}\)"):
+        use(cloud_of(near.begin(profile, as_published)))
 
 
-def test_an_open_door_without_its_key_is_a_mistake_of_the_profile(tmp_path: Path) -> None:
+def test_a_profile_that_enables_a_feature_without_its_setting_is_rejected(tmp_path: Path) -> None:
     text = (HOME / "profiles" / "published.yaml").read_text().replace("repositories: false", "repositories: true")
     (file := tmp_path / "profile.yaml").write_text(text)
     with pytest.raises(Refusal, match="`repositories` is true, which needs `github`"):
         load_profile(str(file))
 
 
-def test_so_many_promises_need_what_only_the_example_has() -> None:
+def test_the_number_of_promises_that_each_profile_can_check() -> None:
     assert tuple(map(len, promises_by_reach(EXAMPLE))) == (42, 0, 0)
     assert tuple(map(len, promises_by_reach(PUBLISHED))) == (0, 2, 40)

@@ -1,4 +1,4 @@
-"""What an engine may answer when a container is stopped behind the platform's back."""
+"""How the engine client handles errors when it stops a container that the platform is restarting."""
 
 from __future__ import annotations
 
@@ -12,21 +12,21 @@ from holdfast.base.errors import Unknown
 from holdfast.kube.execution import ExecResult
 from holdfast_examples.persys_cloud.binding.engines import Engines
 
-ONE: Any = SimpleNamespace(server="agent-0", id="c1")
+CONTAINER: Any = SimpleNamespace(server="agent-0", id="c1")
 STARTED_AGAIN = '{"message":"container c1 is running or paused, refusing to clean up: container state improper"}500'
 
 
-def answering(text: str) -> Engines:
+def engines_returning(text: str) -> Engines:
     return Engines(Mock(**{"cluster.exec.return_value": ExecResult(text, "", 0)}), Mock())
 
 
 @pytest.mark.parametrize("act", [Engines.stop, Engines.kill])
-def test_a_container_that_the_platform_has_started_again_was_stopped_and_any_other_500_is_an_error(act: Any) -> None:
-    act(answering(STARTED_AGAIN), ONE)
-    with pytest.raises(Unknown, match=r"answers 500 to POST /containers/c1/stop: .*no space left"):
-        act(answering('{"message":"no space left on device"}500'), ONE)
+def test_stopping_ignores_only_the_500_for_an_already_restarted_container(act: Any) -> None:
+    act(engines_returning(STARTED_AGAIN), CONTAINER)
+    with pytest.raises(Unknown, match=r"returned 500 for POST /containers/c1/stop: .*no space left"):
+        act(engines_returning('{"message":"no space left on device"}500'), CONTAINER)
 
 
-def test_that_answer_is_no_deletion() -> None:
-    with pytest.raises(Unknown, match="answers 500 to DELETE"):
-        answering(STARTED_AGAIN).delete(ONE)
+def test_deleting_does_not_ignore_the_500_for_an_already_restarted_container() -> None:
+    with pytest.raises(Unknown, match="returned 500 for DELETE"):
+        engines_returning(STARTED_AGAIN).delete(CONTAINER)

@@ -1,1 +1,1 @@
-"""Who is let in: certificates, signatures and sign-ins."""
+"""Checks of authentication: client certificates, signed messages and GitHub sign-in."""

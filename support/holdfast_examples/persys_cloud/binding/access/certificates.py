@@ -1,4 +1,4 @@
-"""Who shows which certificate to gateway and schedulers, and which ones these show themselves."""
+"""Checks of mutual TLS: which certificates gateways and schedulers accept, and which they present."""
 
 from __future__ import annotations
 
@@ -24,31 +24,41 @@ from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
 UNENCRYPTED, OF_A_CUSTOMER = "no encryption", "the certificate of a customer"
-_DAY = timedelta(days=1)  # before and after now in which a certificate of the suite's own is valid
-_STRANGER, _SOMEBODY_ELSE = "nobody.invalid", "somebody-else"
-_REAL_NAME = Check("the name in the customer's certificate", "A customer can order under the name of somebody else")
+_VALIDITY_MARGIN = timedelta(days=1)  # a generated certificate is valid this long before and after now
+_UNKNOWN_NAME = "nobody.invalid"
+_SPOOFED_CUSTOMER = "somebody-else"
+_REAL_NAME_LOGGED = Check(
+    "the name from the customer's certificate in the log", "A customer can order under a false name"
+)
 
 
 def made_up(cloud: Cloud, name: str, authority: str = "") -> dict[str, str]:
-    """A certificate and its key that the platform's authority has never seen: signed by another one, or by itself."""
-    key, now = ec.generate_private_key(ec.SECP256R1()), cloud.cluster.now()
-    subject, issuer = (x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, one)]) for one in (name, authority or name))
-    unsigned = x509.CertificateBuilder(
-        issuer, subject, key.public_key(), x509.random_serial_number(), now - _DAY, now + _DAY
+    """Generate a certificate that the platform does not trust, and return its `certificate` and `key` as PEM.
+
+    It is signed by a made-up CA named `authority`, or is self-signed if that is empty.
+    """
+    key = ec.generate_private_key(ec.SECP256R1())
+    now = cloud.cluster.now()
+    subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
+    issuer = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, authority or name)])
+    builder = x509.CertificateBuilder(
+        issuer, subject, key.public_key(), x509.random_serial_number(), now - _VALIDITY_MARGIN, now + _VALIDITY_MARGIN
     )
-    named = unsigned.add_extension(x509.SubjectAlternativeName([x509.DNSName(name)]), critical=False)
-    signed = named.sign(ec.generate_private_key(ec.SECP256R1()) if authority else key, hashes.SHA256())
-    pem, form = serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8
-    private = key.private_bytes(pem, form, serialization.NoEncryption())
-    return {"certificate": signed.public_bytes(pem).decode(), "key": private.decode()}
+    builder = builder.add_extension(x509.SubjectAlternativeName([x509.DNSName(name)]), critical=False)
+    signing_key = ec.generate_private_key(ec.SECP256R1()) if authority else key
+    certificate = builder.sign(signing_key, hashes.SHA256())
+    pem = serialization.Encoding.PEM
+    key_pem = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    return {"certificate": certificate.public_bytes(pem).decode(), "key": key_pem.decode()}
 
 
-# What somebody shows, and the reason for which it is refused. Made-up ones claim the name of the gateway.
+# Step text -> (function that returns the client certificate, expected rejection reason).
+# Generated certificates claim the gateway's name.
 CREDENTIALS: Mapping[str, tuple[Callable[[Cloud], dict[str, str]], str]] = {
     "no certificate": (lambda _: {}, "no_certificate"),
     "a self-signed certificate": (lambda cloud: made_up(cloud, cloud.own.gateway_name), "self_signed"),
     "a certificate of another authority": (
-        lambda cloud: made_up(cloud, cloud.own.gateway_name, _STRANGER),
+        lambda cloud: made_up(cloud, cloud.own.gateway_name, _UNKNOWN_NAME),
         "unknown_authority",
     ),
     "an expired certificate": (lambda cloud: cloud.certificate(cloud.own.expired_certificate), "expired"),
@@ -58,122 +68,143 @@ CREDENTIALS: Mapping[str, tuple[Callable[[Cloud], dict[str, str]], str]] = {
 }
 
 
-def _order(world: World, what: str, way: TlsEndpoint, refuser: Refuser | None) -> InvalidRequests:
-    """An order on this way, and the same through the gateway with a customer's certificate."""
+def _send_unauthorized_order(
+    world: World, description: str, endpoint: TlsEndpoint, refuser: Refuser | None
+) -> InvalidRequests:
+    """Send an order that `endpoint` must reject, then a valid order through the gateway for comparison."""
     cloud = cloud_of(world)
     body = kinds.plain(cloud)
 
-    def passed_on(answers: Sequence[HttpResponse]) -> list[str]:
-        reached = refuser and refuser.part == GATEWAY and answers[0].sent_id in cloud.log_of(SCHEDULER)
-        return ["the refused request has reached a scheduler"] if reached else []
+    def check_not_forwarded(responses: Sequence[HttpResponse]) -> list[str]:
+        """Return a problem if the gateway forwarded the request that it should have rejected."""
+        if refuser and refuser.part == GATEWAY and responses[0].sent_id in cloud.log_of(SCHEDULER):
+            return ["the gateway forwarded the rejected request to a scheduler"]
+        return []
 
-    beside = [cloud.gateway.to("POST", ORDER, kinds.plain(cloud))]
-    requests = [way.to("POST", ORDER, body)]
-    return attempt(world, what, requests, [body["id"]], beside=beside, refuser=refuser, also_changed=passed_on)
+    valid_requests = [cloud.gateway.to("POST", ORDER, kinds.plain(cloud))]
+    requests = [endpoint.to("POST", ORDER, body)]
+    return attempt(
+        world,
+        description,
+        requests,
+        [body["id"]],
+        valid_requests=valid_requests,
+        refuser=refuser,
+        find_side_effects=check_not_forwarded,
+    )
 
 
-def _showing(cloud: Cloud, way: TlsEndpoint, credentials: str) -> TlsEndpoint:
+def _with_credentials(cloud: Cloud, endpoint: TlsEndpoint, credentials: str) -> TlsEndpoint:
+    """Return a copy of the endpoint that connects with other credentials, given as a key of `CREDENTIALS`."""
     if credentials == UNENCRYPTED:
-        return TlsEndpoint(way.base.replace("https:", "http:"))
-    return TlsEndpoint(way.base, cloud.demanding(way.tls["name"]) | CREDENTIALS[credentials][0](cloud))
+        return TlsEndpoint(endpoint.base.replace("https:", "http:"))
+    get_certificate, _ = CREDENTIALS[credentials]
+    return TlsEndpoint(endpoint.base, cloud.demanding(endpoint.tls["name"]) | get_certificate(cloud))
 
 
-def _at_the_gateway(world: World, credentials: str) -> InvalidRequests:
-    cloud, refuser = cloud_of(world), Refuser(GATEWAY, [CREDENTIALS[credentials][1]])
-    return _order(
-        world, f"An order at the gateway with {credentials}", _showing(cloud, cloud.gateway, credentials), refuser
-    )
+def _order_at_gateway(world: World, credentials: str) -> InvalidRequests:
+    """Send the gateway an order with credentials that it must reject."""
+    cloud = cloud_of(world)
+    _, reason = CREDENTIALS[credentials]
+    endpoint = _with_credentials(cloud, cloud.gateway, credentials)
+    description = f"An order at the gateway with {credentials}"
+    return _send_unauthorized_order(world, description, endpoint, Refuser(GATEWAY, [reason]))
 
 
-def _at_a_scheduler(world: World, credentials: str) -> InvalidRequests:
-    cloud, refuser = cloud_of(world), Refuser(SCHEDULER, [CREDENTIALS[credentials][1]])
-    return _order(
-        world, f"An order past the gateway with {credentials}", _showing(cloud, cloud.schedulers, credentials), refuser
-    )
+def _order_at_scheduler(world: World, credentials: str) -> InvalidRequests:
+    """Bypass the gateway, and send a scheduler an order with credentials that it must reject."""
+    cloud = cloud_of(world)
+    _, reason = CREDENTIALS[credentials]
+    endpoint = _with_credentials(cloud, cloud.schedulers, credentials)
+    description = f"An order sent directly to a scheduler with {credentials}"
+    return _send_unauthorized_order(world, description, endpoint, Refuser(SCHEDULER, [reason]))
 
 
-def _at_the_open_ports(world: World, _credentials: str) -> InvalidRequests:
-    return _order(world, "An order at the open port of a scheduler", cloud_of(world).plain(SCHEDULER), None)
+def _order_at_plain_port(world: World, _credentials: str) -> InvalidRequests:
+    """Send an order to a scheduler's plain HTTP port, which must not accept orders."""
+    endpoint = cloud_of(world).plain(SCHEDULER)
+    return _send_unauthorized_order(world, "An order sent to a scheduler's unencrypted port", endpoint, None)
 
 
 PRETENCES = {
-    "orders at the gateway": _at_the_gateway,
-    "orders directly at a scheduler": _at_a_scheduler,
-    "orders at the open port of a scheduler": _at_the_open_ports,
+    "orders at the gateway": _order_at_gateway,
+    "orders directly at a scheduler": _order_at_scheduler,
+    "orders at the open port of a scheduler": _order_at_plain_port,
 }
 
 
 def order_as_somebody_else(world: World) -> None:
-    """With the header by which the gateway tells a scheduler who the customer is."""
+    """Send an order with a spoofed X-Persys-Client header, which identifies the customer to the scheduler."""
     cloud = cloud_of(world)
     order = Order(kinds.plain(cloud))
-    request = cloud.gateway.to("POST", ORDER, order.body, {"X-Persys-Client": _SOMEBODY_ELSE})
+    request = cloud.gateway.to("POST", ORDER, order.body, {"X-Persys-Client": _SPOOFED_CUSTOMER})
     cloud.meant = ordering.send(cloud, [order], [request])
 
 
 def look_at_names(world: World) -> tuple[list[str], str]:
-    """Whom the schedulers' lines about that order name, and who the customer is."""
+    """Return the customer names that the schedulers logged for the order, and the name in the client certificate."""
     cloud = cloud_of(world)
     subject = x509.load_pem_x509_certificate(cloud.gateway.tls["certificate"].encode()).subject
     lines = cloud.lines(SCHEDULER, request_id=cloud.it.answers[0].sent_id)
-    return [one["client"] for one in lines if "client" in one], str(
-        subject.get_attributes_for_oid(NameOID.COMMON_NAME)[0].value
-    )
+    logged_names = [line["client"] for line in lines if "client" in line]
+    real_name = str(subject.get_attributes_for_oid(NameOID.COMMON_NAME)[0].value)
+    return logged_names, real_name
 
 
 def demand_real_name(world: World) -> None:
-    """Raises Broken unless the log comes to name the customer, and nobody else."""
+    """Wait until the order is logged under the customer's real name and no other, or raise Broken."""
 
     def complaints() -> list[str]:
-        logged, real = look_at_names(world)
-        return (
-            [] if set(logged) == {real} else [f"the log names {', '.join(sorted(set(logged))) or 'nobody'}, not {real}"]
-        )
+        logged_names, real_name = look_at_names(world)
+        if set(logged_names) == {real_name}:
+            return []
+        names = ", ".join(sorted(set(logged_names))) or "nobody"
+        return [f"the log attributes the order to {names} instead of {real_name}"]
 
-    _REAL_NAME.soon(world, complaints)
+    _REAL_NAME_LOGGED.soon(world, complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class Shown(Inspection):
-    """What came of calling each instance, of a caller who demands its own name or another one."""
+    """The results of connecting to each pod over TLS while expecting its own host name or a different one."""
 
-    mismatch_headline: ClassVar[str] = "The certificate of a gateway or scheduler is not for its own name alone"
-    calls: Sequence[
-        tuple[str, str, bool, HttpResponse]
-    ]  # instance, the name demanded, whether that is its own, the answer
+    mismatch_headline: ClassVar[str] = "A gateway or scheduler does not have a certificate for exactly its own name"
+    # (pod, expected host name, whether that is the pod's real name, response)
+    calls: Sequence[tuple[str, str, bool, HttpResponse]]
 
     def differences(self) -> Sequence[str]:
-        """See Inspection."""
-        found = [
-            f"{pod} cannot prove to be {name}: {answer.error}"
-            for pod, name, own, answer in self.calls
-            if own and answer.error
-        ]
-        found += [
-            f"{pod} is not refused for its certificate as {name}"
-            for pod, name, own, answer in self.calls
-            if not own and answer.failure != "untrusted"
-        ]
-        return found if self.calls else ["nobody was called"]
+        """Return a problem for each certificate that is invalid for its own name, or not rejected for another."""
+        if not self.calls:
+            return ["no gateway or scheduler was ready to be checked"]
+        unverified = []
+        not_rejected = []
+        for pod, name, is_real_name, response in self.calls:
+            if is_real_name and response.error:
+                unverified.append(f"{pod} could not be verified as {name}: {response.error}")
+            elif not is_real_name and response.failure != "untrusted":
+                not_rejected.append(f"the certificate of {pod} was not rejected for the wrong host name {name}")
+        return unverified + not_rejected
 
     def __str__(self) -> str:
-        return "\n".join(f"{pod} as {name}: {answer.error or answer.status}" for pod, name, _, answer in self.calls)
+        return "\n".join(
+            f"{pod} as {name}: {response.error or response.status}" for pod, name, _, response in self.calls
+        )
 
 
 def look_up(world: World) -> Shown:
-    """Every gateway and scheduler is called under each of their names, and under that of a stranger."""
+    """Verify each gateway's and scheduler's certificate against both components' host names and an unknown one."""
     cloud = cloud_of(world)
     names = {GATEWAY: cloud.own.gateway_name, SCHEDULER: cloud.own.scheduler_name}
-    calls = [
-        (part, pod, name)
-        for part in names
-        for pod in cloud.parts.ready_pods(part)
-        for name in (*names.values(), _STRANGER)
-    ]
-    ways = [(cloud.secure(part, pod.ip), name) for part, pod, name in calls]
-    answers = cloud.ask_all(
-        [TlsEndpoint(way.base, {**way.tls, "name": name}).to("GET", "/nodes") for way, name in ways]
-    )
-    return Shown(
-        [(pod.name, name, names[part] == name, one) for (part, pod, name), one in zip(calls, answers, strict=True)]
-    )
+    targets = []
+    for part in names:
+        for pod in cloud.parts.ready_pods(part):
+            for name in (*names.values(), _UNKNOWN_NAME):
+                targets.append((part, pod, name))
+    requests = []
+    for part, pod, name in targets:
+        endpoint = cloud.secure(part, pod.ip)
+        requests.append(TlsEndpoint(endpoint.base, {**endpoint.tls, "name": name}).to("GET", "/nodes"))
+    calls = []
+    for (part, pod, name), response in zip(targets, cloud.ask_all(requests), strict=True):
+        calls.append((pod.name, name, names[part] == name, response))
+    return Shown(calls)

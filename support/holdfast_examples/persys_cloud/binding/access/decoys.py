@@ -1,4 +1,4 @@
-"""Servers of the suite's own to which the platform is led: a false scheduler, and what stands in for an agent."""
+"""Decoys: servers in the observer that pose as a scheduler or an agent, and record the requests that they receive."""
 
 from __future__ import annotations
 
@@ -14,13 +14,15 @@ from holdfast_examples.persys_cloud.binding.operating.announced import entries_o
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, SCHEDULER
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
 
-_LISTENS_S, ANNOUNCED_S = 120, 40  # longer than any scenario with one takes; both end by themselves
-_NOTHING = Check("not one byte of a request", "A false scheduler has received data")
+# The decoy and its DNS entry expire by themselves, but outlast any scenario that uses them.
+_LISTEN_S = 120
+ANNOUNCED_S = 40
+_NOTHING_RECEIVED = Check("no request data sent to the fake scheduler", "A fake scheduler has received data")
 
 
 @dataclass(frozen=True, slots=True)
 class Decoy:
-    """Where one listens."""
+    """The address of a fake server that records the requests that it receives."""
 
     address: str
     port: int
@@ -28,60 +30,71 @@ class Decoy:
 
 @dataclass(frozen=True, slots=True)
 class Heard:
-    """What has come to one: beginnings of TLS, and requests with `line`, `headers` and `body`."""
+    """What a decoy server has received: the number of TLS handshakes, and requests (`line`, `headers`, `body`)."""
 
     greetings: int
     requests: Sequence[Mapping[str, Any]]
 
 
-def listen(world: World, answer: Any, tls: Mapping[str, str] | None = None) -> Decoy:
-    """One that answers this to everything."""
+def listen(world: World, response_body: Any, tls: Mapping[str, str] | None = None) -> Decoy:
+    """Start a decoy server in the observer that responds to every request with this JSON body."""
     cloud = cloud_of(world)
-    question = {"kind": "listen", "seconds": _LISTENS_S, "json": answer, "tls": tls}
-    (told,) = cloud.observer.ask_several([question | {"towards": cloud.parts.ready_pods(SCHEDULER)[0].ip}], 1, ANSWER_S)
-    world.things.put(decoy := Decoy(told["address"], told["port"]))
+    query = {"kind": "listen", "seconds": _LISTEN_S, "json": response_body, "tls": tls}
+    (result,) = cloud.observer.ask_several([query | {"towards": cloud.parts.ready_pods(SCHEDULER)[0].ip}], 1, ANSWER_S)
+    decoy = Decoy(result["address"], result["port"])
+    world.things.put(decoy)
     return decoy
 
 
 def look(world: World) -> Heard:
-    """At the last one of the scenario."""
-    question = {"kind": "heard", "port": world.things.get(Decoy).port}
-    (told,) = world.installation.observer.ask_several([question], 1, ANSWER_S)
-    return Heard(told["greetings"], told["requests"])
+    """Return the TLS handshakes and requests that the scenario's latest decoy server has received."""
+    query = {"kind": "heard", "port": world.things.get(Decoy).port}
+    (result,) = world.installation.observer.ask_several([query], 1, ANSWER_S)
+    return Heard(result["greetings"], result["requests"])
 
 
 def of_another_authority(cloud: Cloud) -> Mapping[str, str]:
-    """A certificate with the right name."""
+    """Return a certificate and key with the scheduler's name, signed by a CA that the platform does not trust."""
     return made_up(cloud, cloud.own.scheduler_name, "another authority")
 
 
 def for_another_name(cloud: Cloud) -> Mapping[str, str]:
-    """A certificate of the right authority."""
+    """Return a certificate and key that the platform's CA has signed, but not for the scheduler's name."""
     return cloud.certificate(cloud.own.server_certificate)
 
 
 def announce(world: World, tls: Mapping[str, str]) -> None:
-    """Service discovery names a false scheduler, until the gateways have come to it. Raises Unknown if they do not."""
+    """Add a fake scheduler to service discovery, and wait for the gateways to connect. Raise Unknown if
+    they do not.
+    """
     cloud = cloud_of(world)
-    ScenarioFaults(world).prepare()  # it refuses where nothing may be broken
-    decoy, key = listen(world, {}, tls), f"{entries_of(cloud)}{cloud.prefix}false"
-    world.clean_ups.add("withdraw the false scheduler", lambda: _withdraw(cloud, key))
+    ScenarioFaults(world).prepare()  # raises if faults are not allowed
+    decoy = listen(world, {}, tls)
+    key = f"{entries_of(cloud)}{cloud.prefix}false"
+    world.clean_ups.add("remove the fake scheduler from service discovery", lambda: _delete_dns_entry(cloud, key))
     cloud.records.put(key, {"host": decoy.address, "port": decoy.port, "ttl": 1}, ANNOUNCED_S)
-    gateways, check = (
-        len(cloud.parts.ready_pods(GATEWAY)),
-        Check("a call of each gateway", "Nobody calls the false scheduler"),
-    )
+    gateway_count = len(cloud.parts.ready_pods(GATEWAY))
+
+    def complaints() -> list[str]:
+        handshakes = look(world).greetings
+        if handshakes >= gateway_count:
+            return []
+        return [f"the fake scheduler got {handshakes} TLS handshakes, but there are {gateway_count} gateways"]
+
+    check = Check("a connection from each gateway", "Not every gateway has connected to the fake scheduler")
     try:
-        check.soon(world, lambda: [] if look(world).greetings >= gateways else ["not all have called"])
+        check.soon(world, complaints)
     except Broken as broken:
-        raise Unknown(broken.explanation) from broken  # then nothing is known of what they would have sent
+        raise Unknown(broken.explanation) from broken  # there is no evidence of what the gateways would have sent
 
 
-def _withdraw(cloud: Cloud, key: str) -> None:
+def _delete_dns_entry(cloud: Cloud, key: str) -> None:
     cloud.records.delete(key)
 
 
 def demand_nothing_received(world: World) -> None:
-    """Raises Broken when anything has come to the false scheduler."""
+    """Raise Broken if the fake scheduler has received any part of a request."""
     requests = look(world).requests
-    _NOTHING.now(f"a request was sent to a scheduler that could not prove who it is: {one['line']}" for one in requests)
+    _NOTHING_RECEIVED.now(
+        f"a request was sent to a scheduler with an invalid certificate: {request['line']}" for request in requests
+    )

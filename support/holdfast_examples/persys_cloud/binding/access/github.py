@@ -1,4 +1,4 @@
-"""Signing in with GitHub: as a person does it, and as those do who must be refused."""
+"""Checks of the GitHub OAuth sign-in, with valid and forged requests."""
 
 from __future__ import annotations
 
@@ -27,118 +27,141 @@ from holdfast_examples.persys_cloud.binding.tls_requests import Request
 REPOSITORIES = "/github/list/repos"
 OTHER_ISSUER = "a sign-in of another issuer"
 _GITHUB_TOKENS = "/gateway/github-tokens/"
-_STEPS = ["/login/oauth/authorize", "/login/oauth/access_token", "/user"]  # that GitHub sees of one sign-in
-_LEASE_S = 2.0  # by which the database may be late in ending a key
-_SHORTEST = 12  # characters of a spelling of a secret; a shorter one may stand in an answer by accident
-_LISTED = Check("the repositories that GitHub has", "A person does not see the right repositories")
-_ASKED = Check("one permission, one exchange, one look at the user", "GitHub was not asked once for each step")
-_NO_SECRET = Check("no key of the platform and no token of GitHub", "An answer holds a secret")
+_SIGN_IN_PATHS = ["/login/oauth/authorize", "/login/oauth/access_token", "/user"]  # requested at GitHub, in this order
+_LEASE_MARGIN_S = 2.0  # etcd may expire a key this much too late
+_MIN_SECRET_LENGTH = 12  # a shorter encoding of a secret could appear in a response by chance
+_SAME_REPOSITORIES = Check("the same repositories as on GitHub", "A user does not see the right repositories")
+_CALLED_ONCE = Check(
+    "one authorisation, one token exchange and one user lookup",
+    "GitHub was not called exactly once for each step of the sign-in",
+)
+_NO_SECRET = Check("no platform key and no GitHub token in any response", "A response contains a secret")
 
 
 @dataclass(frozen=True, slots=True)
 class SignedIn(HttpResponses):
-    """The three answers on the way from the link to the platform's token, all asked for under one number."""
+    """The three responses of a sign-in (link, GitHub's redirect, callback), which share one request ID."""
 
     late_headline: ClassVar[str] = "Signing in took too long"
     answers: Sequence[HttpResponse] = field(repr=False)
 
     @property
     def token(self) -> str:
-        """Of the platform."""
+        """The access token that the platform has issued."""
         return str(self.answers[-1].json_field("token"))
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """See Answers: the limit is for all of them together."""
-        took = sum(one.seconds for one in self.answers)
-        return [f"the whole sign-in took {took:.2f} s"] if took > limit else []
+        """Return a problem if the whole sign-in took longer than `limit` seconds."""
+        total_s = sum(response.seconds for response in self.answers)
+        return [f"the whole sign-in took {total_s:.2f} s"] if total_s > limit else []
 
 
-def _to_github(cloud: Cloud, number: str = "") -> tuple[dict[str, str], list[HttpResponse]]:
-    """A person follows the link and agrees; the code and state with which GitHub sends the person back."""
+def _authorize_at_github(cloud: Cloud, request_id: str = "") -> tuple[dict[str, str], list[HttpResponse]]:
+    """Follow the gateway's sign-in link and authorise at GitHub.
+
+    Return the callback's query parameters (`code` and `state`), and the two responses so far.
+    """
     demand_open(cloud.profile, "github_standin")
-    numbered = {"X-Request-ID": number or HttpRequest.new_id(cloud.run)}
-    link = cloud.ask(cloud.plain(GATEWAY).to("GET", "/auth/login", headers=numbered))
-    expect(link, answered(200), "Nobody gets a link to sign in with GitHub")
-    place = urlsplit(str(link.json_field("URL")))
-    agreed = cloud.aside(cloud.plain(GITHUB).to("GET", f"{place.path}?{place.query}", headers=numbered))
-    expect(agreed, answered(302), "The link does not lead to a page of GitHub that sends people back")
-    return dict(parse_qsl(urlsplit(agreed.headers["location"]).query)), [link, agreed]
+    headers = {"X-Request-ID": request_id or HttpRequest.new_id(cloud.run)}
+    link = cloud.ask(cloud.plain(GATEWAY).to("GET", "/auth/login", headers=headers))
+    expect(link, answered(200), "Users get no link to sign in with GitHub")
+    url = urlsplit(str(link.json_field("URL")))
+    redirect = cloud.aside(cloud.plain(GITHUB).to("GET", f"{url.path}?{url.query}", headers=headers))
+    expect(redirect, answered(302), "GitHub does not redirect users back after they follow the sign-in link")
+    return dict(parse_qsl(urlsplit(redirect.headers["location"]).query)), [link, redirect]
 
 
-def _back(cloud: Cloud, query: Mapping[str, str], number: str = "") -> Request:
-    return cloud.plain(GATEWAY).to(
-        "GET", f"/auth/?{urlencode(query)}", headers={"X-Request-ID": number} if number else {}
-    )
+def _callback_request(cloud: Cloud, query: Mapping[str, str], request_id: str = "") -> Request:
+    """Build the OAuth callback request that a browser sends to the gateway when it returns from GitHub."""
+    headers = {"X-Request-ID": request_id} if request_id else {}
+    return cloud.plain(GATEWAY).to("GET", f"/auth/?{urlencode(query)}", headers=headers)
 
 
 def sign_in(cloud: Cloud) -> SignedIn:
-    """Raises Broken when the person gets no token."""
-    query, answers = _to_github(cloud, number := HttpRequest.new_id(cloud.run))
-    back = cloud.ask(_back(cloud, query, number))
-    refused = (
-        [] if back.json_field("token") else [f"somebody who comes back from GitHub is refused: {back.describe_error()}"]
-    )
-    Check("a token of the platform", "Nobody can sign in with GitHub").now(refused)
-    mask_secrets(str(back.json_field("token")))
-    return SignedIn([*answers, back])
+    """Go through the GitHub OAuth flow. Raise Broken if the platform issues no token."""
+    request_id = HttpRequest.new_id(cloud.run)
+    query, responses = _authorize_at_github(cloud, request_id)
+    callback = cloud.ask(_callback_request(cloud, query, request_id))
+    problems = []
+    if not callback.json_field("token"):
+        problems.append(f"the gateway rejected the OAuth callback: {callback.describe_error()}")
+    Check("an access token from the platform", "Users cannot sign in with GitHub").now(problems)
+    mask_secrets(str(callback.json_field("token")))
+    return SignedIn([*responses, callback])
 
 
-def _list(cloud: Cloud, token: str) -> Request:
+def _repositories_request(cloud: Cloud, token: str) -> Request:
+    """Build a request for the user's repositories. An empty token gives an empty Authorization header."""
     return cloud.gateway.to("GET", REPOSITORIES, headers={"Authorization": f"Bearer {token}" if token else ""})
 
 
 def look_at_lists(world: World) -> tuple[Any, Any]:
-    """The repositories as the gateway lists them, and as GitHub itself does for the token that the platform keeps."""
+    """Return the user's repositories as listed by the gateway (or its error), and as listed by GitHub.
+
+    GitHub is queried with the token that the platform has stored for the user.
+    """
     cloud, signed_in = cloud_of(world), world.things.get(SignedIn)
-    kept = cloud.records.texts(_GITHUB_TOKENS).get(signed_in.answers[-1].json_field("user.login"), "")
-    there = cloud.aside(cloud.plain(GITHUB).to("GET", "/user/repos", headers={"Authorization": f"Bearer {kept}"}))
-    if there.status != 200 or not there.body:
-        raise Unknown(f"GitHub itself lists nothing for this person: {format_value(there)}")
-    listed = cloud.ask(_list(cloud, signed_in.token))
-    return listed.json_field("repos") or listed.describe_error(), there.body
+    github_token = cloud.records.texts(_GITHUB_TOKENS).get(signed_in.answers[-1].json_field("user.login"), "")
+    from_github = cloud.aside(
+        cloud.plain(GITHUB).to("GET", "/user/repos", headers={"Authorization": f"Bearer {github_token}"})
+    )
+    if from_github.status != 200 or not from_github.body:
+        raise Unknown(f"GitHub lists no repositories for this user: {format_value(from_github)}")
+    from_gateway = cloud.ask(_repositories_request(cloud, signed_in.token))
+    return from_gateway.json_field("repos") or from_gateway.describe_error(), from_github.body
 
 
 def demand_repositories(world: World) -> None:
-    """Raises Broken unless both lists are the same."""
-    listed, there = look_at_lists(world)
-    _LISTED.now([] if listed == there else [f"the gateway lists {format_value(listed)}, GitHub {format_value(there)}"])
+    """Raise Broken unless the gateway lists the same repositories as GitHub."""
+    from_gateway, from_github = look_at_lists(world)
+    problems = []
+    if from_gateway != from_github:
+        problems.append(f"the gateway lists {format_value(from_gateway)}, but GitHub lists {format_value(from_github)}")
+    _SAME_REPOSITORIES.now(problems)
 
 
 def look_at_calls(world: World) -> list[str]:
-    """What GitHub was asked under the number of the sign-in."""
+    """Return the paths that were requested from GitHub with the sign-in's request ID."""
     return cloud_of(world).calls_at_github(world.things.get(SignedIn).answers[0].sent_id)
 
 
 def demand_asked_once(world: World) -> None:
-    """Raises Broken unless GitHub has seen each step of the sign-in once."""
+    """Raise Broken unless GitHub has received each request of the OAuth flow exactly once."""
     calls = look_at_calls(world)
-    _ASKED.now([] if calls == _STEPS else [f"it was asked for {', '.join(calls) or 'nothing'}"])
+    paths = ", ".join(calls) or "none"
+    _CALLED_ONCE.now([] if calls == _SIGN_IN_PATHS else [f"GitHub received these requests: {paths}"])
 
 
 def secrets_of(cloud: Cloud) -> Mapping[str, str]:
-    """Everything that nobody outside may learn -> what it is."""
-    return telemetry.secrets_with(cloud, cloud.records.texts(_GITHUB_TOKENS).values(), "token of GitHub")
+    """Return a mapping from each secret value of the platform, including GitHub tokens, to its description."""
+    return telemetry.secrets_with(cloud, cloud.records.texts(_GITHUB_TOKENS).values(), "GitHub token")
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """All answers of a scenario, and the secrets."""
+    """A scenario's responses, and the secrets that must not appear in them."""
 
     answers: Sequence[HttpResponse] = field(repr=False)
     secrets: Mapping[str, str] = field(repr=False)
 
     def complaints(self) -> Iterator[str]:
-        """Which answer holds what, in any spelling. Raises Unknown without an answer or a secret."""
-        forms = telemetry.encoded_secrets(self.secrets, _SHORTEST)
-        if not (forms and self.answers):
-            raise Unknown("there is no answer, or no secret is known")
-        for answer in self.answers:
-            text = f"{answer.text} {answer.headers}"
-            yield from {f"{answer.path} answers with a {what}" for form, what in forms.items() if form in text}
+        """Yield a problem for each secret in a response, in any encoding. Raise Unknown if there is nothing
+        to check.
+        """
+        encodings = telemetry.encoded_secrets(self.secrets, _MIN_SECRET_LENGTH)
+        if not (encodings and self.answers):
+            raise Unknown("there are no responses to search, or no secrets to search for")
+        for response in self.answers:
+            text = f"{response.text} {response.headers}"
+            yield from {
+                f"the response from {response.path} contains a {label}"
+                for encoded, label in encodings.items()
+                if encoded in text
+            }
 
 
 def look_at_answers(world: World) -> Told:
-    """With the status pages, which tell the settings."""
+    """Collect the secrets and all responses so far. Fetch the status pages first, because they show settings."""
     cloud = cloud_of(world)
     for part in (GATEWAY, SCHEDULER):
         cloud.status_pages(part)
@@ -146,36 +169,37 @@ def look_at_answers(world: World) -> Told:
 
 
 def demand_no_secret(world: World) -> None:
-    """Raises Broken when an answer of the scenario holds a secret."""
+    """Raise Broken if any response of the scenario contains a secret."""
     _NO_SECRET.now(look_at_answers(world).complaints())
 
 
-def _used(cloud: Cloud, good: Mapping[str, str]) -> Mapping[str, str]:
-    """A new code, with a state that has signed somebody in before."""
-    used, _ = _to_github(cloud)
-    cloud.ask(_back(cloud, used))
-    return {**good, "state": used["state"]}
+def _with_used_state(cloud: Cloud, query: Mapping[str, str]) -> Mapping[str, str]:
+    """Return the OAuth callback query with its `state` replaced by one that another sign-in has already used."""
+    used, _ = _authorize_at_github(cloud)
+    cloud.ask(_callback_request(cloud, used))
+    return {**query, "state": used["state"]}
 
 
-def _expired(world: World, good: Mapping[str, str]) -> Mapping[str, str]:
+def _wait_for_state_expiry(world: World, query: Mapping[str, str]) -> Mapping[str, str]:
+    """Wait until the OAuth `state` in the callback query has expired, and return the query unchanged."""
     pages = cloud_of(world).status_pages(GATEWAY).values()
-    lasts = max(float(page.json_field("settings.oauth_state_ttl_s") or 0) for page in pages)
-    if not lasts:
-        raise Unknown("the gateway does not tell for how long the state of a sign-in is good")
-    wait_until(world, time.monotonic() + lasts + _LEASE_S, "The state does not end")
-    return good
+    ttl_s = max(float(page.json_field("settings.oauth_state_ttl_s") or 0) for page in pages)
+    if not ttl_s:
+        raise Unknown("the gateway's status page does not report the OAuth state's lifetime (oauth_state_ttl_s)")
+    wait_until(world, time.monotonic() + ttl_s + _LEASE_MARGIN_S, "The OAuth state has not expired yet")
+    return query
 
 
-# Mistake -> how it is made in what a person brings back, and the reason for which it is refused.
-_RETURNS: Mapping[str, tuple[Callable[[World, Mapping[str, str]], Mapping[str, str]], str]] = {
-    "an unknown ticket": (lambda _, good: {**good, "state": secrets.token_urlsafe(32)}, "bad_state"),  # bytes
-    "no ticket": (lambda _, good: {"code": good["code"]}, "bad_state"),
-    "a ticket that was used before": (lambda world, good: _used(cloud_of(world), good), "bad_state"),
-    "an expired ticket": (_expired, "bad_state"),
-    "a wrong code": (lambda _, good: {**good, "code": secrets.token_hex(10)}, "bad_code"),  # as long as GitHub's
+# Table cell -> (function that makes a valid callback query invalid, expected rejection reason).
+_CALLBACK_MISTAKES: Mapping[str, tuple[Callable[[World, Mapping[str, str]], Mapping[str, str]], str]] = {
+    "an unknown ticket": (lambda _, query: {**query, "state": secrets.token_urlsafe(32)}, "bad_state"),  # bytes
+    "no ticket": (lambda _, query: {"code": query["code"]}, "bad_state"),
+    "a ticket that was used before": (lambda world, query: _with_used_state(cloud_of(world), query), "bad_state"),
+    "an expired ticket": (_wait_for_state_expiry, "bad_state"),
+    "a wrong code": (lambda _, query: {**query, "code": secrets.token_hex(10)}, "bad_code"),  # as long as GitHub's
 }
-# Table cell of release 15a9604 -> today's.
-_FORMERLY = {
+# Wording of a table cell in release 15a9604 -> current wording.
+_FORMER_CELLS = {
     "a state that has expired": "an expired ticket",
     "an unknown state": "an unknown ticket",
     "no state": "no ticket",
@@ -184,46 +208,57 @@ _FORMERLY = {
 
 
 def come_back_wrongly(world: World, table: Any) -> InvalidRequests:
-    """Each mistake in a return from GitHub that is good without it; then a good one."""
-    cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _RETURNS)
-    requests = [_back(cloud, _RETURNS[name][0](world, _to_github(cloud)[0])) for name in names]
+    """Send one invalid OAuth callback for each mistake in the step's table, and then a valid one."""
+    cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMER_CELLS), _CALLBACK_MISTAKES)
+    requests = []
+    for name in names:
+        make_invalid, _ = _CALLBACK_MISTAKES[name]
+        query, _ = _authorize_at_github(cloud)
+        requests.append(_callback_request(cloud, make_invalid(world, query)))
 
-    def tokens_made(answers: Sequence[HttpResponse]) -> list[str]:
-        return ["a refused sign-in has got a token" for one in answers if one.json_field("token")]
+    def find_issued_tokens(responses: Sequence[HttpResponse]) -> list[str]:
+        """Return a problem for each response that contains a token."""
+        return ["an invalid sign-in received a token" for response in responses if response.json_field("token")]
 
     return attempt(
         world,
         "A forged sign-in",
         requests,
         [],
-        beside=[_back(cloud, _to_github(cloud)[0])],
-        refuser=Refuser(GATEWAY, [_RETURNS[name][1] for name in names]),
+        valid_requests=[_callback_request(cloud, _authorize_at_github(cloud)[0])],
+        refuser=Refuser(GATEWAY, [_CALLBACK_MISTAKES[name][1] for name in names]),
         titles=names,
-        also_changed=tokens_made,
+        find_side_effects=find_issued_tokens,
     )
 
 
-def _of_another_issuer(token: str, key: str, _now: datetime) -> str:
+def _with_other_issuer(token: str, key: str, _now: datetime) -> str:
+    """Return a correctly signed copy of the JWT with a different `iss` claim."""
     return jwt.signed({**jwt.claims_of(token), "iss": "somebody-else"}, key)
 
 
 def ask_with(world: World, credentials: str) -> InvalidRequests:
-    """For the repositories, with a token that is made of a genuine one; then with that one."""
+    """Request the repositories with the kind of forged token that `credentials` names, then with a genuine token."""
     cloud = cloud_of(world)
-    genuine, forge = sign_in(cloud).token, {**jwt.FORGERIES, OTHER_ISSUER: _of_another_issuer}[credentials]
-    forged = (
-        forge(genuine, cloud.secret(cloud.own.token_key), datetime.fromtimestamp(cloud.now(), UTC)) if forge else ""
-    )
+    genuine = sign_in(cloud).token
+    forge = {**jwt.FORGERIES, OTHER_ISSUER: _with_other_issuer}[credentials]
+    forged = ""
+    if forge:
+        forged = forge(genuine, cloud.secret(cloud.own.token_key), datetime.fromtimestamp(cloud.now(), UTC))
 
-    def passed_on(answers: Sequence[HttpResponse]) -> list[str]:
-        return [f"GitHub was asked for {path}" for path in cloud.calls_at_github(answers[0].sent_id)]
+    def find_github_calls(responses: Sequence[HttpResponse]) -> list[str]:
+        """Return a problem for each call to GitHub that the forged request has caused."""
+        return [
+            f"the invalid request caused a call to GitHub: {path}"
+            for path in cloud.calls_at_github(responses[0].sent_id)
+        ]
 
     return attempt(
         world,
         f"A request with {credentials}",
-        [_list(cloud, forged)],
+        [_repositories_request(cloud, forged)],
         [],
-        beside=[_list(cloud, genuine)],
+        valid_requests=[_repositories_request(cloud, genuine)],
         refuser=Refuser(GATEWAY, ["bad_token"]),
-        also_changed=passed_on,
+        find_side_effects=find_github_calls,
     )

@@ -1,4 +1,7 @@
-"""Messages between schedulers and agents, signed by the suite's own calculation: rightly, and in every wrong way."""
+"""Checks of the HMAC signatures on messages between schedulers and agents.
+
+This module computes signatures independently of the application, to send both valid and forged messages.
+"""
 
 from __future__ import annotations
 
@@ -28,23 +31,30 @@ from holdfast_examples.persys_cloud.binding.tls_requests import Request, TlsEndp
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
 RUN, REGISTER, HEARTBEAT = "/docker/run", "/nodes/register", "/nodes/heartbeat"
-WINDOW_S, _MARGIN_S = 10.0, 0.5  # in which a signature is good, as promised, and by so much more or less
-_AHEAD_S = 2.0  # in which a message reaches the observer, who sends it at its very moment
+WINDOW_S = 10.0  # the promised time for which a signature is valid
+_MARGIN_S = 0.5  # how far inside or outside that window test messages are dated
+_LEAD_TIME_S = 2.0  # time for a message to reach the observer, which sends it at the scheduled moment
 _SENDER = "acceptance-test"
-_TINY = {"cpu_usage": 0.01, "memory_usage": 16}  # cores and megabytes: no ordinary workload fits such a server
-_NOWHERE = ("127.0.0.1", 9)  # address and port of a server of which nothing is asked: nobody listens there
-_VALID = Check("every command signed with the shared key, for this server", "A command of a scheduler is not signed")
+_TINY_RESOURCES = {"cpu_usage": 0.01, "memory_usage": 16}  # cores and MB; no ordinary workload fits such a server
+_UNUSED_ADDRESS = ("127.0.0.1", 9)  # for fake servers that get no workloads; nothing listens there
+_SIGNED = Check(
+    "every command signed with the shared key, for this server", "A scheduler's command is not correctly signed"
+)
 
 
 def signature(key: bytes, method: str, target: str, addressee: str, stamp: Sequence[str], body: str) -> str:
-    """As the header has it; `stamp` is sender, timestamp and nonce."""
+    """Compute the X-Persys-Signature header of a request. `stamp` holds the sender, the timestamp and the nonce."""
     parts = ("PERSYS-HMAC-SHA256-V1", method, target, addressee, *stamp, hashlib.sha256(body.encode()).hexdigest())
-    return f"v1={hmac.new(key, chr(10).join(parts).encode(), hashlib.sha256).hexdigest()}"
+    digest = hmac.new(key, "\n".join(parts).encode(), hashlib.sha256).hexdigest()
+    return f"v1={digest}"
 
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """One POST; `about` is the workload or server that it concerns, `at` its moment on the cluster's wall clock."""
+    """A POST request between a scheduler and an agent, before it is signed.
+
+    `about` is the id of the workload or server that it concerns. `at` is its Unix time on the cluster's clock.
+    """
 
     way: TlsEndpoint
     path: str
@@ -56,77 +66,89 @@ class Message:
     key: bytes = field(repr=False)
     method: str = "POST"
 
-    def signed(self, **otherwise: Any) -> Request:
-        """With the signature of itself, or of a message that differs in this."""
-        meant = replace(self, **otherwise)
-        stamp = (meant.sender, str(round(meant.at * 1000)), secrets.token_hex(16))  # milliseconds; 32 digits
-        told = (*stamp, signature(meant.key, meant.method, meant.path, meant.addressee, stamp, meant.body))
+    def signed(self, **overrides: Any) -> Request:
+        """Return the message as a signed request. `overrides` replace fields in the signature headers only."""
+        claimed = replace(self, **overrides)
+        stamp = (claimed.sender, str(round(claimed.at * 1000)), secrets.token_hex(16))  # milliseconds; 32 digits
+        values = (*stamp, signature(claimed.key, claimed.method, claimed.path, claimed.addressee, stamp, claimed.body))
         names = (f"X-Persys-{name}" for name in ("Sender", "Timestamp", "Nonce", "Signature"))
-        return self.way.to("POST", self.path, self.body, dict(zip(names, told, strict=True)))
+        return self.way.to("POST", self.path, self.body, dict(zip(names, values, strict=True)))
 
 
-def _key(cloud: Cloud) -> bytes:
+def _read_shared_key(cloud: Cloud) -> bytes:
+    """Return the key with which schedulers and agents sign. Skip the scenario if they do not sign messages."""
     demand_open(cloud.profile, "signed_messages")
     return base64.b64decode(cloud.secret(cloud.own.agent_secret))
 
 
-def _agent(cloud: Cloud) -> Pod:
-    """That of this server, or the one that has been ready longest."""
+def _choose_agent(cloud: Cloud) -> Pod:
+    """Return the agent pod of the scenario's current server, or else the one that has been ready longest."""
     return min(cloud.parts.ready_pods(AGENT), key=lambda pod: (pod.name != cloud.server, pod.ready_since))
 
 
-def _command(cloud: Cloud) -> Message:
-    pod, name = _agent(cloud), cloud.new_id()
+def _build_run_command(cloud: Cloud) -> Message:
+    """Build a command that tells an agent to start a new web server."""
+    pod, name = _choose_agent(cloud), cloud.new_id()
     body = json.dumps({"workloadId": name, "image": cloud.own.web_image})
-    return Message(cloud.plain(AGENT, pod), RUN, pod.name, _SENDER, body, name, cloud.now(), _key(cloud))
+    return Message(cloud.plain(AGENT, pod), RUN, pod.name, _SENDER, body, name, cloud.now(), _read_shared_key(cloud))
 
 
-def _of_a_server(cloud: Cloud, path: str, name: str, fields: Mapping[str, Any]) -> Message:
-    told = {"nodeId": name, "timestamp": datetime.fromtimestamp(cloud.now(), UTC).isoformat(), **fields}
-    body = json.dumps({key: value for key, value in told.items() if value is not None})
-    return Message(cloud.plain(SCHEDULER), path, cloud.own.scheduler_name, name, body, name, cloud.now(), _key(cloud))
+def _build_server_message(cloud: Cloud, path: str, name: str, fields: Mapping[str, Any]) -> Message:
+    """Build a message from the server `name` to a scheduler. Fields that are None are left out."""
+    payload = {"nodeId": name, "timestamp": datetime.fromtimestamp(cloud.now(), UTC).isoformat(), **fields}
+    body = json.dumps({key: value for key, value in payload.items() if value is not None})
+    return Message(
+        cloud.plain(SCHEDULER), path, cloud.own.scheduler_name, name, body, name, cloud.now(), _read_shared_key(cloud)
+    )
 
 
-def _registration(cloud: Cloud, place: tuple[str, int] = _NOWHERE, **otherwise: Any) -> Message:
+def _build_registration(cloud: Cloud, address: tuple[str, int] = _UNUSED_ADDRESS, **overrides: Any) -> Message:
+    """Build the registration message of a new fake server. `overrides` replace fields of its body."""
     name = STAND_IN + cloud.new_id()
-    fields = {"ipAddress": place[0], "agentPort": place[1], "hostname": name, "labels": kinds.only_on(name)}
-    sizes = {"totalCpu": _TINY["cpu_usage"], "totalMemory": _TINY["memory_usage"]}
-    return _of_a_server(cloud, REGISTER, name, fields | sizes | otherwise)
+    fields = {"ipAddress": address[0], "agentPort": address[1], "hostname": name, "labels": kinds.only_on(name)}
+    sizes = {"totalCpu": _TINY_RESOURCES["cpu_usage"], "totalMemory": _TINY_RESOURCES["memory_usage"]}
+    return _build_server_message(cloud, REGISTER, name, fields | sizes | overrides)
 
 
-def _register(cloud: Cloud, place: tuple[str, int] = _NOWHERE) -> str:
-    message = _registration(cloud, place)
+def _register_fake_server(cloud: Cloud, address: tuple[str, int] = _UNUSED_ADDRESS) -> str:
+    """Register a fake server with the schedulers, and return its name."""
+    message = _build_registration(cloud, address)
     expect(cloud.ask(message.signed()), answered(200), "A server with the shared key cannot register")
     return message.about
 
 
-def _heartbeat(cloud: Cloud) -> Message:
-    return _of_a_server(cloud, HEARTBEAT, _register(cloud), {})
+def _prepare_heartbeat(cloud: Cloud) -> Message:
+    """Register a fake server, and build a heartbeat message from it."""
+    return _build_server_message(cloud, HEARTBEAT, _register_fake_server(cloud), {})
 
 
-def _carried_out(cloud: Cloud, messages: Sequence[Message]) -> Callable[[], Sequence[str]]:
-    """Each command is to start one container, once."""
+def _started_once_check(cloud: Cloud, messages: Sequence[Message]) -> Callable[[], Sequence[str]]:
+    """Return a function that lists a problem for each run command whose container has not started exactly once."""
 
-    def undone() -> list[str]:
-        starts = [one.workload for one in cloud.engines.events(cloud.started) if one.action == "start"]
-        wrong = [one.about for one in messages if one.path == RUN and starts.count(one.about) != 1]
-        return [f"{name} was started {starts.count(name)} times" for name in wrong]
+    def complaints() -> list[str]:
+        starts = [event.workload for event in cloud.engines.events(cloud.started) if event.action == "start"]
+        problems = []
+        for message in messages:
+            start_count = starts.count(message.about)
+            if message.path == RUN and start_count != 1:
+                problems.append(f"{message.about} was started {start_count} times instead of once")
+        return problems
 
-    return undone
+    return complaints
 
 
-# Mistake -> how a message is sent with it, and the reason for which it is refused.
+# Table cell -> (function that turns a message into a forged request, expected rejection reason).
 _FORGERIES: Mapping[str, tuple[Callable[[Message], Request], str]] = {
-    "no signature": (lambda one: one.way.to("POST", one.path, one.body), "auth_missing"),
-    "a wrong key": (lambda one: one.signed(key=secrets.token_bytes(len(one.key))), "auth_signature"),
-    "a signature made for other content": (lambda one: one.signed(body=f"{one.body} "), "auth_signature"),
-    "a signature made for another address": (lambda one: one.signed(path="/compose/run"), "auth_signature"),
-    "a signature made for reading, not for sending": (lambda one: one.signed(method="GET"), "auth_signature"),
-    "a signature made for another receiver": (lambda one: one.signed(addressee="another"), "auth_signature"),
-    "the name of another server": (lambda one: one.signed(sender=f"{one.sender}-x"), "auth_sender"),
+    "no signature": (lambda message: message.way.to("POST", message.path, message.body), "auth_missing"),
+    "a wrong key": (lambda message: message.signed(key=secrets.token_bytes(len(message.key))), "auth_signature"),
+    "a signature made for other content": (lambda message: message.signed(body=f"{message.body} "), "auth_signature"),
+    "a signature made for another address": (lambda message: message.signed(path="/compose/run"), "auth_signature"),
+    "a signature made for reading, not for sending": (lambda message: message.signed(method="GET"), "auth_signature"),
+    "a signature made for another receiver": (lambda message: message.signed(addressee="another"), "auth_signature"),
+    "the name of another server": (lambda message: message.signed(sender=f"{message.sender}-x"), "auth_sender"),
 }
-# Table cell of release 15a9604 -> today's.
-_FORMERLY = {
+# Wording of a table cell in release 15a9604 -> current wording.
+_FORMER_CELLS = {
     "the signature of another content": "a signature made for other content",
     "the signature of another page": "a signature made for another address",
     "the signature of another method": "a signature made for reading, not for sending",
@@ -134,25 +156,40 @@ _FORMERLY = {
 }
 
 
-def _forge(what: str, part: str, make: Callable[[Cloud], Message]) -> Callable[[World, Any], InvalidRequests]:
-    def send(world: World, table: Any) -> InvalidRequests:
-        cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _FORGERIES)
-        right, *wrong = (make(cloud) for _ in range(len(names) + 1))
+def _forgery_sender(
+    description: str, part: str, make_message: Callable[[Cloud], Message]
+) -> Callable[[World, Any], InvalidRequests]:
+    """Return a step action that sends forged messages of one type to the component `part`."""
+
+    def send_forgeries(world: World, table: Any) -> InvalidRequests:
+        """Send one forged message for each mistake in the step's table, and then a valid one."""
+        cloud = cloud_of(world)
+        mistakes = mistakes_of(reworded(table, _FORMER_CELLS), _FORGERIES)
+        valid = make_message(cloud)
+        to_forge = [make_message(cloud) for _ in mistakes]
+
+        def build_forged_requests() -> list[Request]:
+            requests = []
+            for mistake, message in zip(mistakes, to_forge, strict=True):
+                forge, _ = _FORGERIES[mistake]
+                requests.append(forge(replace(message, at=cloud.now())))
+            return requests
+
         return attempt(
             world,
-            what,
-            lambda: [_FORGERIES[name][0](replace(one, at=cloud.now())) for name, one in zip(names, wrong, strict=True)],
-            [one.about for one in wrong],
-            beside=lambda: [right.signed(at=cloud.now())],
-            undone=_carried_out(cloud, [right]),
-            refuser=Refuser(part, [_FORGERIES[name][1] for name in names]),
-            titles=names,
+            description,
+            build_forged_requests,
+            [message.about for message in to_forge],
+            valid_requests=lambda: [valid.signed(at=cloud.now())],
+            find_missing_effects=_started_once_check(cloud, [valid]),
+            refuser=Refuser(part, [_FORGERIES[mistake][1] for mistake in mistakes]),
+            titles=mistakes,
         )
 
-    return send
+    return send_forgeries
 
 
-_IMPOSSIBLE: Mapping[str, Mapping[str, Any]] = {
+_REGISTRATION_MISTAKES: Mapping[str, Mapping[str, Any]] = {
     "no address": {"ipAddress": None},
     "no size": {"totalMemory": None},
     "no processors": {"totalCpu": 0},
@@ -160,133 +197,157 @@ _IMPOSSIBLE: Mapping[str, Mapping[str, Any]] = {
 
 
 def register_wrongly(world: World, table: Any) -> InvalidRequests:
-    """Each mistake in a registration that is rightly signed; then a good one."""
-    cloud, names = cloud_of(world), mistakes_of(table, _IMPOSSIBLE)
-    wrong = [_registration(cloud, **_IMPOSSIBLE[name]) for name in names]
-    requests, beside = [one.signed() for one in wrong], [_registration(cloud).signed()]
-    return attempt(world, "A registration", requests, [one.about for one in wrong], beside=beside, titles=names)
+    """Send a correctly signed server registration for each mistake in the step's table, and then a valid one."""
+    cloud, names = cloud_of(world), mistakes_of(table, _REGISTRATION_MISTAKES)
+    invalid = [_build_registration(cloud, **_REGISTRATION_MISTAKES[name]) for name in names]
+    requests, valid = [message.signed() for message in invalid], [_build_registration(cloud).signed()]
+    return attempt(
+        world, "A registration", requests, [message.about for message in invalid], valid_requests=valid, titles=names
+    )
 
 
 def unknown_heartbeat(world: World) -> InvalidRequests:
-    """Rightly signed, of a server that has never registered."""
+    """Send a correctly signed heartbeat from a server that has never registered, and then a valid heartbeat."""
     cloud = cloud_of(world)
-    beside, message = [_heartbeat(cloud).signed()], _of_a_server(cloud, HEARTBEAT, STAND_IN + cloud.new_id(), {})
-    return attempt(world, "The heartbeat of an unknown server", [message.signed()], [message.about], beside=beside)
+    valid, message = (
+        [_prepare_heartbeat(cloud).signed()],
+        _build_server_message(cloud, HEARTBEAT, STAND_IN + cloud.new_id(), {}),
+    )
+    return attempt(
+        world, "The heartbeat of an unknown server", [message.signed()], [message.about], valid_requests=valid
+    )
 
 
 def repeat_command(world: World) -> InvalidRequests:
-    """The very same bytes, after the first have been obeyed."""
+    """Send an agent a valid command, and then replay the same bytes, which it must reject."""
     cloud = cloud_of(world)
-    message = _command(cloud)
-    first = cloud.ask(request := message.signed())
-    expect(first, answered(200), "A command that is rightly signed is not obeyed")
-    made = attempt(world, "A command that was sent before", [request], [], refuser=Refuser(AGENT, ["auth_replayed"]))
-    world.things.put(replace(world.things.get(TurnedDown), beside=[first], undone=_carried_out(cloud, [message])))
-    world.things.put(made)
-    return made
-
-
-def command_out_of_time(world: World, ahead: int) -> InvalidRequests:
-    """Signed just outside of the window, and beside it just inside; `ahead` is 1 for the future, -1 for the past."""
-    cloud = cloud_of(world)
-    late, right = _command(cloud), _command(cloud)
-    # An agent refuses what was signed before its start: it must have run for a whole window.
-    wait_until(
-        world, time.monotonic() + moment_of(_agent(cloud).ready_since) + WINDOW_S - cloud.now(), "The agent is new"
+    message = _build_run_command(cloud)
+    request = message.signed()
+    first_response = cloud.ask(request)
+    expect(first_response, answered(200), "An agent does not accept a correctly signed command")
+    replayed = attempt(
+        world, "A command that was sent before", [request], [], refuser=Refuser(AGENT, ["auth_replayed"])
     )
+    world.things.put(
+        replace(world.things.get(TurnedDown), beside=[first_response], undone=_started_once_check(cloud, [message]))
+    )
+    world.things.put(replayed)
+    return replayed
 
-    def at_its_moment(message: Message, off_s: float) -> Request:
-        at = cloud.now() + _AHEAD_S
-        return replace(message.signed(at=at + ahead * off_s), at=at)
+
+def command_out_of_time(world: World, direction: int) -> InvalidRequests:
+    """Send a command whose timestamp is just outside the validity window, and then one just inside it.
+
+    `direction` is 1 for timestamps in the future, and -1 for the past.
+    """
+    cloud = cloud_of(world)
+    invalid, valid = _build_run_command(cloud), _build_run_command(cloud)
+    # An agent rejects messages that were signed before it started, so it must have run for a whole window.
+    old_enough_at = time.monotonic() + moment_of(_choose_agent(cloud).ready_since) + WINDOW_S - cloud.now()
+    wait_until(world, old_enough_at, "The agent has not been running long enough")
+
+    def sign_with_offset(message: Message, offset_s: float) -> Request:
+        """Schedule the message, and sign it with a timestamp that is `offset_s` away from when it is sent."""
+        send_at = cloud.now() + _LEAD_TIME_S
+        return replace(message.signed(at=send_at + direction * offset_s), at=send_at)
 
     return attempt(
         world,
-        "A command that was not signed just now",
-        lambda: [at_its_moment(late, WINDOW_S + _MARGIN_S)],
-        [late.about],
-        beside=lambda: [at_its_moment(right, WINDOW_S - _MARGIN_S)],
-        undone=_carried_out(cloud, [right]),
+        "A command with a timestamp outside the allowed window",
+        lambda: [sign_with_offset(invalid, WINDOW_S + _MARGIN_S)],
+        [invalid.about],
+        valid_requests=lambda: [sign_with_offset(valid, WINDOW_S - _MARGIN_S)],
+        find_missing_effects=_started_once_check(cloud, [valid]),
         refuser=Refuser(AGENT, ["auth_stale"]),
     )
 
 
 def command_from_before(world: World) -> InvalidRequests:
-    """Signed a second before the agent of this server was started again, which has forgotten what it had got."""
+    """Send a command that is dated one second before the agent's restart, and then a valid one.
+
+    The agent must reject the first: it has forgotten its nonces, so it cannot rule out a replay.
+    """
     cloud = cloud_of(world)
-    old, right = _command(cloud), _command(cloud)
+    old, valid = _build_run_command(cloud), _build_run_command(cloud)
     signed_at = started_at(cloud, cloud.server) - 1
-    made = attempt(
+    invalid_requests = attempt(
         world,
         "A command from before the agent's restart",
         [old.signed(at=signed_at)],
         [old.about],
-        beside=lambda: [right.signed(at=cloud.now())],
-        undone=_carried_out(cloud, [right]),
+        valid_requests=lambda: [valid.signed(at=cloud.now())],
+        find_missing_effects=_started_once_check(cloud, [valid]),
         refuser=Refuser(AGENT, ["auth_stale"]),
     )
     if cloud.now() - signed_at > WINDOW_S:
         world.remarks.append(
-            "The agent took so long to start that the command may have been refused for its age alone."
+            "The agent took so long to start that it may have rejected the command just because it had expired."
         )
-    return made
+    return invalid_requests
 
 
 def started_at(cloud: Cloud, server: str) -> float:
-    """When the agent of a server was last started, to a second. Raises Unknown while it does not run."""
+    """Return the Unix time, in whole seconds, at which a server's agent started. Raise Unknown if it is not
+    running.
+    """
     statuses = cloud.cluster.get("pods", server, cloud.namespace).get("status", {}).get("containerStatuses", ())
-    states = [one["state"] for one in statuses if one["name"] == cloud.profile.entry(AGENT).container]
+    states = [status["state"] for status in statuses if status["name"] == cloud.profile.entry(AGENT).container]
     if not states or "running" not in states[0]:
-        raise Unknown(f"the agent of {server} does not run")
+        raise Unknown(f"the agent of {server} is not running")
     return moment_of(states[0]["running"]["startedAt"])
 
 
 def order_on_a_stand_in(world: World) -> None:
-    """A server of the suite's own registers, and gets an order that fits nowhere else."""
+    """Register a decoy server that records its requests, and order a workload that can only be placed there."""
     demand_open(world.installation.profile, "signed_messages")
     cloud, decoy = cloud_of(world), decoys.listen(world, {"result": [], "tasks": []})
-    cloud.server = _register(cloud, (decoy.address, decoy.port))
-    ordering.place(world, [Order(kinds.plain(cloud, labels=kinds.only_on(cloud.server), resources=_TINY))])
+    cloud.server = _register_fake_server(cloud, (decoy.address, decoy.port))
+    ordering.place(world, [Order(kinds.plain(cloud, labels=kinds.only_on(cloud.server), resources=_TINY_RESOURCES))])
 
 
 @dataclass(frozen=True, slots=True)
 class Commands:
-    """What has come to a server with this name."""
+    """The commands that the schedulers have sent to a decoy server, and the key to verify them."""
 
     requests: Sequence[Mapping[str, Any]]
     server: str
     key: bytes = field(repr=False)
 
     def complaints(self) -> Iterator[str]:
-        """Each request whose signature is not the suite's own result, or whose nonce was used before."""
-        nonces = [one["headers"].get("x-persys-nonce") for one in self.requests]
-        for one in self.requests:
-            (method, target, *_), headers = one["line"].split(" "), one["headers"]
+        """Yield a problem for each invalid signature, for a reused nonce, and if the run command is missing."""
+        nonces = [request["headers"].get("x-persys-nonce") for request in self.requests]
+        for request in self.requests:
+            method, target, *_ = request["line"].split(" ")
+            headers = request["headers"]
             stamp = [headers.get(f"x-persys-{name}", "") for name in ("sender", "timestamp", "nonce")]
-            if headers.get("x-persys-signature") != signature(
-                self.key, method, target, self.server, stamp, one["body"]
-            ):
+            expected = signature(self.key, method, target, self.server, stamp, request["body"])
+            if headers.get("x-persys-signature") != expected:
                 yield f"{method} {target} has no valid signature"
         if len(set(nonces)) != len(nonces):
             yield "two commands have the same nonce"
-        if not any(one["line"].startswith(f"POST {RUN} ") for one in self.requests):
-            yield "the order has not come to its server"
+        if not any(request["line"].startswith(f"POST {RUN} ") for request in self.requests):
+            yield "the server has received no command to run the workload"
 
 
 def look(world: World) -> Commands:
-    """At the server of the suite's own."""
+    """Return the commands that the decoy server has received."""
     cloud = cloud_of(world)
-    return Commands([one for one in decoys.look(world).requests if one["headers"]], cloud.server, _key(cloud))
+    return Commands(
+        [request for request in decoys.look(world).requests if request["headers"]],
+        cloud.server,
+        _read_shared_key(cloud),
+    )
 
 
 def demand_valid(world: World) -> None:
-    """Raises Broken unless the order comes to the server of the suite's own, and everything there is rightly signed."""
-    _VALID.soon(world, lambda: look(world).complaints())
+    """Wait until the decoy server has received the order and only correctly signed commands, or raise Broken."""
+    _SIGNED.soon(world, lambda: look(world).complaints())
 
 
 FORGED: Mapping[str, Callable[[World, Any], InvalidRequests]] = {
-    "a caller sends one command to an agent": _forge("A command", AGENT, _command),
-    "a caller sends one registration to a scheduler": _forge("A registration", SCHEDULER, _registration),
-    "a caller sends one heartbeat to a scheduler": _forge("A heartbeat", SCHEDULER, _heartbeat),
+    "a caller sends one command to an agent": _forgery_sender("A command", AGENT, _build_run_command),
+    "a caller sends one registration to a scheduler": _forgery_sender("A registration", SCHEDULER, _build_registration),
+    "a caller sends one heartbeat to a scheduler": _forgery_sender("A heartbeat", SCHEDULER, _prepare_heartbeat),
 }
 SENT: Mapping[str, Callable[[World], InvalidRequests]] = {
     "a command that was obeyed before": repeat_command,

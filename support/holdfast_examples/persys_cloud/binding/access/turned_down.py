@@ -1,4 +1,4 @@
-"""Requests that must be refused: what they have changed, who has noted them, and the correct one beside them."""
+"""Sends requests that must be rejected, and checks their side effects, log lines and metrics."""
 
 from __future__ import annotations
 
@@ -16,19 +16,22 @@ from holdfast_examples.persys_cloud.binding.operating import counts
 from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS
 from holdfast_examples.persys_cloud.binding.tls_requests import Request
 
-ToSend = Sequence[Request] | Callable[[], Sequence[Request]]  # the latter for what is signed at the last moment
+ToSend = Sequence[Request] | Callable[[], Sequence[Request]]  # a function lets requests be signed at the last moment
 OUT_OF_SERVICE = "the schedulers were taken out of service"
-_SETTLES_S = 1.0  # in which an agent would have made the container of an order that was stored after all
-_FIGURES = ("tls_refused_total", "auth_refused_total")
-_EVENTS = ("tls_refused", "auth_refused", "signin_refused")
-_CHANGING = ("statusUpdatedAt", "nextRetryAt", "retryCount", "inactiveSince", "status")  # by themselves, in time
-_BESIDE = Check("the correct request accepted and carried out", "A correct request was not accepted")
-_NOTED = Check("one count and one line for each, with its reason", "A refusal was not counted or not logged")
+_SETTLE_S = 1.0  # time for an agent to create the container, in case a rejected order was stored anyway
+_REJECTION_METRICS = ("tls_refused_total", "auth_refused_total")
+_REJECTION_EVENTS = ("tls_refused", "auth_refused", "signin_refused")
+# Fields of a record that change over time without any request.
+_VOLATILE_FIELDS = ("statusUpdatedAt", "nextRetryAt", "retryCount", "inactiveSince", "status")
+_VALID_ACCEPTED = Check("the valid request accepted and executed", "A valid request was not accepted")
+_RECORDED = Check(
+    "each rejection in the metrics and the log, with its reason", "A rejected request was not counted or not logged"
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Refuser:
-    """The part that must note refusals, and the reason of each, in the order of the requests."""
+    """The component that must log and count the rejections, and the expected reason for each request in order."""
 
     part: str
     reasons: Sequence[str]
@@ -36,123 +39,149 @@ class Refuser:
 
 @dataclass(frozen=True, slots=True)
 class TurnedDown(HttpResponses):
-    """The answers to what must be refused. That none comes may be the refusal, so only time counts here."""
+    """The responses to invalid requests, and to the valid requests that were sent for comparison."""
 
-    late_headline: ClassVar[str] = "A refusal did not come in time"
+    late_headline: ClassVar[str] = "An invalid request was not rejected in time"
     answers: Sequence[HttpResponse]
     beside: Sequence[HttpResponse] = ()
-    undone: Callable[[], Sequence[str]] = list  # what the correct requests have not brought about yet
+    undone: Callable[[], Sequence[str]] = list  # lists the effects of the valid requests that are still missing
     refuser: Refuser | None = None
     counted_before: Mapping[str, float] = field(default_factory=dict)
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """See Answers."""
-        late = [
-            f"{one.path}: {one.error or one.status} after {one.seconds:.2f} s"
-            for one in self.answers
-            if one.seconds > limit
+        """Return a problem for each response that took longer than `limit` seconds.
+
+        Errors do not count, because closing the connection is a valid way to reject a request.
+        """
+        if not self.answers:
+            return ["no request was sent"]
+        return [
+            f"{response.path}: {response.error or response.status} after {response.seconds:.2f} s"
+            for response in self.answers
+            if response.seconds > limit
         ]
-        return late if self.answers else ["nobody asked"]
 
 
 def attempt(
     world: World,
-    what: str,
+    description: str,
     requests: ToSend,
-    names: Sequence[str],
+    target_ids: Sequence[str],
     *,
-    beside: ToSend = (),
-    undone: Callable[[], Sequence[str]] = list,
+    valid_requests: ToSend = (),
+    find_missing_effects: Callable[[], Sequence[str]] = list,
     refuser: Refuser | None = None,
     titles: Sequence[str] = (),
-    in_turn: bool = False,
-    also_changed: Callable[[Sequence[HttpResponse]], Sequence[str]] = lambda _: (),
+    sequential: bool = False,
+    find_side_effects: Callable[[Sequence[HttpResponse]], Sequence[str]] = lambda _: (),
 ) -> InvalidRequests:
-    """Sends what must be refused, then what must not. `names`: the workloads and servers that the former are about."""
+    """Send requests that must be rejected, then `valid_requests`, and store the results for later steps.
+
+    `target_ids` are the workloads and servers that the invalid requests must not create or change, and `titles` name
+    each request's mistake. `find_side_effects` lists anything else that they have caused. `find_missing_effects`
+    lists what the valid requests should have caused, but have not yet.
+    """
     cloud = cloud_of(world)
-    stored = _stored(cloud, names)
-    counted = _counted(cloud, refuser.part) if refuser and cloud.own.cloud_telemetry else {}
-    at_once = 1 if in_turn else 0
-    answers, accepted = (cloud.ask_all(some() if callable(some) else some, at_once) for some in (requests, beside))
+    before = _snapshot_state(cloud, target_ids)
+    counts_before = _count_rejections(cloud, refuser.part) if refuser and cloud.own.cloud_telemetry else {}
+    concurrency = 1 if sequential else 0
+    responses = cloud.ask_all(requests() if callable(requests) else requests, concurrency)
+    valid_responses = cloud.ask_all(valid_requests() if callable(valid_requests) else valid_requests, concurrency)
     count_from_now(world)
-    world.things.put(TurnedDown(answers, accepted, undone, refuser, counted))
+    world.things.put(TurnedDown(responses, valid_responses, find_missing_effects, refuser, counts_before))
 
-    def changes() -> list[str]:
-        now = _stored(cloud, names)
-        new = [f"a refused request left {thing}" for thing in sorted(now.keys() - stored.keys())]
-        return [
-            *new,
-            *(f"{thing} has changed" for thing in stored if now.get(thing) != stored[thing]),
-            *also_changed(answers),
-        ]
+    def find_changes() -> list[str]:
+        """Describe everything that the invalid requests have created or changed."""
+        after = _snapshot_state(cloud, target_ids)
+        created = [f"a rejected request left {item}" for item in sorted(after.keys() - before.keys())]
+        changed = [f"{item} has changed" for item in before if after.get(item) != before[item]]
+        return [*created, *changed, *find_side_effects(responses)]
 
-    told = [f"{what} with {title}" for title in titles] or [what] * len(answers)
-    made = InvalidRequests(
-        what, [InvalidRequest(*pair) for pair in zip(told, answers, strict=True)], changes, _SETTLES_S
-    )
-    world.things.put(made)
-    return made
+    labels = [f"{description} with {title}" for title in titles] or [description] * len(responses)
+    sent = [InvalidRequest(label, response) for label, response in zip(labels, responses, strict=True)]
+    invalid_requests = InvalidRequests(description, sent, find_changes, _SETTLE_S)
+    world.things.put(invalid_requests)
+    return invalid_requests
 
 
-def _stored(cloud: Cloud, names: Sequence[str]) -> dict[str, object]:
-    if not names:
+def _snapshot_state(cloud: Cloud, target_ids: Sequence[str]) -> dict[str, object]:
+    """Return the database records and containers of these workloads and servers, keyed by a description of each."""
+    if not target_ids:
         return {}
+    snapshot: dict[str, object] = {}
     records = cloud.records.read(WORKLOADS + cloud.prefix) | cloud.records.read(NODES + STAND_IN + cloud.prefix)
-    lasting = {
-        name: {key: one[key] for key in one.keys() - _CHANGING} for name, one in records.items() if name in names
-    }
-    containers = [one for one in cloud.engines.containers(cloud.prefix) if one.workload in names]
-    return {f"a record of {name}": one for name, one in lasting.items()} | {
-        f"a container {one.name}": one for one in containers
-    }
+    for name, record in records.items():
+        if name in target_ids:
+            snapshot[f"a record of {name}"] = {key: record[key] for key in record.keys() - _VOLATILE_FIELDS}
+    for container in cloud.engines.containers(cloud.prefix):
+        if container.workload in target_ids:
+            snapshot[f"a container {container.name}"] = container
+    return snapshot
 
 
-def _counted(cloud: Cloud, part: str) -> dict[str, float]:
-    figures = counts.read(cloud, [part])
-    return {word: figures.total(part, name, word) for name in _FIGURES for word in figures.labels(part, name)}
+def _count_rejections(cloud: Cloud, part: str) -> dict[str, float]:
+    """Return how many requests a component has rejected for each reason, according to its metrics."""
+    snapshot = counts.read(cloud, [part])
+    totals = {}
+    for metric in _REJECTION_METRICS:
+        for reason in snapshot.labels(part, metric):
+            totals[reason] = snapshot.total(part, metric, reason)
+    return totals
 
 
 def demand_correct_accepted(world: World) -> None:
-    """Raises Broken unless each correct request was accepted, and comes to have its effect once."""
-    seen = world.things.get(TurnedDown)
-    if not seen.beside:
-        raise Unknown("no correct request was made")
-    refused = [one for one in seen.beside if not 200 <= one.status < 300]  # the statuses that mean "done"
-    away = [OUT_OF_SERVICE] if any(one.json_field("error.code") == "scheduler_unavailable" for one in refused) else []
-    _BESIDE.now([*away, *(f"{one.method} {one.path}: {one.describe_error()}" for one in refused)])
-    _BESIDE.soon(world, seen.undone)
+    """Raise Broken unless each valid comparison request was accepted, and eventually takes effect exactly once."""
+    results = world.things.get(TurnedDown)
+    if not results.beside:
+        raise Unknown("no earlier step has sent a valid request for comparison")
+    rejected = [response for response in results.beside if not 200 <= response.status < 300]
+    problems = []
+    if any(response.json_field("error.code") == "scheduler_unavailable" for response in rejected):
+        problems.append(OUT_OF_SERVICE)
+    problems += [f"{response.method} {response.path}: {response.describe_error()}" for response in rejected]
+    _VALID_ACCEPTED.now(problems)
+    _VALID_ACCEPTED.soon(world, results.undone)
 
 
 @dataclass(frozen=True, slots=True)
 class Noted:
-    """Refusals by their reasons: those that happened, by how many the figures have risen, and the lines."""
+    """The number of rejections for each reason: as expected, as counted in the metrics, and as logged."""
 
     happened: Mapping[str, int]
     counted: Mapping[str, float]
     logged: Mapping[str, int]
 
     def complaints(self) -> Iterator[str]:
-        """Others may be refused for the same reason meanwhile, so more is no mistake."""
-        for reason, number in self.happened.items():
-            if self.logged.get(reason, 0) < number:
-                yield f"a refusal is not in the log: {self.logged.get(reason, 0)} lines for {number} times {reason}"
-            if self.counted.get(reason, 0) < number:
-                yield f"{reason} is counted {self.counted.get(reason, 0):g} times instead of {number}"
+        """Yield a problem for each rejection reason that was logged or counted too few times.
+
+        Higher numbers are fine, because other clients may be rejected for the same reason at the same time.
+        """
+        for reason, expected in self.happened.items():
+            logged = self.logged.get(reason, 0)
+            counted = self.counted.get(reason, 0)
+            if logged < expected:
+                yield f"the log has only {logged} of {expected} rejections with the reason {reason}"
+            if counted < expected:
+                yield f"the metrics count only {counted:g} of {expected} rejections with the reason {reason}"
 
 
 def look(world: World) -> Noted:
-    """A line counts if it has the number of one of the requests, or none because no request was read."""
-    cloud, seen = cloud_of(world), world.things.get(TurnedDown)
-    if seen.refuser is None:
-        raise Unknown("nobody is to note such a refusal")
-    part, numbers = seen.refuser.part, {None, *seen.ids}
-    lines = [one for one in cloud.lines(part) if one["event"] in _EVENTS and one.get("request_id") in numbers]
-    risen = {word: count - seen.counted_before.get(word, 0) for word, count in _counted(cloud, part).items()}
-    return Noted(
-        Counter(seen.refuser.reasons), risen, Counter(str(one.get("reason") or one.get("code")) for one in lines)
-    )
+    """Count the rejections of the latest invalid requests in the rejecting component's metrics and log."""
+    cloud = cloud_of(world)
+    results = world.things.get(TurnedDown)
+    if results.refuser is None:
+        raise Unknown("this step does not apply: no component is expected to log this kind of rejection")
+    part = results.refuser.part
+    request_ids = {None, *results.ids}  # a line has no ID if the connection was rejected before a request was read
+    logged: Counter[str] = Counter()
+    for line in cloud.lines(part):
+        if line["event"] in _REJECTION_EVENTS and line.get("request_id") in request_ids:
+            logged[str(line.get("reason") or line.get("code"))] += 1
+    totals = _count_rejections(cloud, part)
+    increases = {reason: total - results.counted_before.get(reason, 0) for reason, total in totals.items()}
+    return Noted(Counter(results.refuser.reasons), increases, logged)
 
 
 def demand_noted(world: World, limit: float) -> None:
-    """Raises Broken unless each refusal is in figures and log in time."""
-    _NOTED.within(world, limit, lambda: look(world).complaints())
+    """Raise Broken unless each rejection appears in the metrics and the log within `limit` seconds."""
+    _RECORDED.within(world, limit, lambda: look(world).complaints())

@@ -1,1 +1,1 @@
-"""Schedulers and servers, and the platform under load."""
+"""Checks of the platform's operation: schedulers, servers, service discovery, telemetry and load."""

@@ -1,4 +1,4 @@
-"""The figures of all parts, beside what a scenario has done."""
+"""Compares the components' Prometheus metrics with what the scenario has done."""
 
 from __future__ import annotations
 
@@ -17,53 +17,62 @@ from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, DNS
 from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 
 EVERY_PART = (*PROGRAMS, DATABASE, DNS)
-_ANSWER_S = 2.0  # for the figures of an instance, as promised
-_FIRST_USES = 10  # series that a figure of an instance may gain because a page or an outcome occurs for the first time
-_OF_OTHERS = {DATABASE: "etcd_server_has_leader", DNS: "coredns_dns_requests_total"}  # one figure that each must have
-_RISEN = Check("figures that have risen by exactly what was done", "The figures do not show what was done")
-_BOUNDED = Check("no series for a single workload", "The figures grow with every workload")
+_MAX_SCRAPE_S = 2.0  # the promised response time of /metrics
+_MAX_NEW_SERIES = 10  # per metric and pod; a route or an outcome adds a series when it first occurs
+_REQUIRED_METRICS = {DATABASE: "etcd_server_has_leader", DNS: "coredns_dns_requests_total"}
+_ACCURATE = Check("metrics that match the scenario's activity exactly", "The metrics do not match what happened")
+_BOUNDED = Check("no time series for individual workloads", "The number of metrics grows with every workload")
 
 
 @dataclass(frozen=True, slots=True)
 class Figures:
-    """Part and instance -> its figures; `slowest` is the longest wait for them, in seconds."""
+    """The metrics of several pods, keyed by (component, pod name), and the seconds that the slowest scrape took."""
 
     pages: Mapping[tuple[str, str], telemetry.Series] = field(repr=False)
     slowest: float = 0.0
 
-    def series(self, part: str, name: str, *words: str) -> list[tuple[Mapping[str, str], float]]:
-        """Labels and value of each series of a figure that has all these words among its labels."""
-        pages = (page for (of, _), page in self.pages.items() if of == part)
-        found = telemetry.samples_of(name, pages)
-        return [(labels, value) for labels, value in found if set(words) <= set(labels.values())]
+    def series(self, part: str, name: str, *label_values: str) -> list[tuple[Mapping[str, str], float]]:
+        """Return (labels, value) for each series of a component's metric that has all the given label values."""
+        pages = (page for (component, _), page in self.pages.items() if component == part)
+        samples = telemetry.samples_of(name, pages)
+        return [(labels, value) for labels, value in samples if set(label_values) <= set(labels.values())]
 
-    def total(self, part: str, name: str, *words: str) -> float:
-        """Their sum over all instances."""
-        return sum(value for _, value in self.series(part, name, *words))
+    def total(self, part: str, name: str, *label_values: str) -> float:
+        """Return the sum, over a component's pods, of a metric's series that have all the given label values."""
+        return sum(value for _, value in self.series(part, name, *label_values))
 
     def labels(self, part: str, name: str) -> set[str]:
-        """Every word among the labels of a figure."""
-        return {word for labels, _ in self.series(part, name) for word in labels.values()}
+        """Return every label value that occurs in a component's metric."""
+        values: set[str] = set()
+        for labels, _ in self.series(part, name):
+            values.update(labels.values())
+        return values
 
 
 def read(cloud: Cloud, parts: Sequence[str]) -> Figures:
-    """Of every ready instance. Raises Unknown when one does not tell them."""
+    """Scrape /metrics from every ready pod of these components. Raise Unknown if a scrape fails."""
     demand_open(cloud.profile, "cloud_telemetry")
-    pods = [(part, pod) for part in parts for pod in cloud.parts.ready_pods(part)]
-    ways = [
-        TlsEndpoint(f"http://{pod.ip}:{cloud.own.dns_figures_port}") if part == DNS else cloud.plain(part, pod)
-        for part, pod in pods
-    ]
-    answers = cloud.ask_all([way.to("GET", "/metrics") for way in ways])
-    if silent := [f"{pod.name}: {one}" for (_, pod), one in zip(pods, answers, strict=True) if one.status != 200]:
-        raise Unknown(f"figures cannot be read: {silent[0]}")
-    pages = {(part, pod.name): telemetry.series_in(one) for (part, pod), one in zip(pods, answers, strict=True)}
-    return Figures(pages, max((one.seconds for one in answers), default=0.0))
+    keys = []
+    requests = []
+    for part in parts:
+        for pod in cloud.parts.ready_pods(part):
+            if part == DNS:
+                endpoint = TlsEndpoint(f"http://{pod.ip}:{cloud.own.dns_figures_port}")
+            else:
+                endpoint = cloud.plain(part, pod)
+            keys.append((part, pod.name))
+            requests.append(endpoint.to("GET", "/metrics"))
+    responses = cloud.ask_all(requests)
+    for (_, pod_name), response in zip(keys, responses, strict=True):
+        if response.status != 200:
+            raise Unknown(f"cannot read the metrics of {pod_name}: {response}")
+    pages = {key: telemetry.series_in(response) for key, response in zip(keys, responses, strict=True)}
+    return Figures(pages, max((response.seconds for response in responses), default=0.0))
 
 
 @dataclass(slots=True)
 class Done:
-    """The figures at some moment, how many answers the scenario had had by then, and the losses that it has caused."""
+    """A baseline of the metrics, the number of responses recorded by then, and the repairs expected since."""
 
     before: Figures | None = None
     answers: int = 0
@@ -71,20 +80,24 @@ class Done:
 
 
 def done(world: World) -> Done:
-    """The scenario's own."""
-    world.things.put(found := world.things.find(Done) or Done())
-    return found
+    """Return the scenario's metrics baseline, creating an empty one if there is none."""
+    baseline = world.things.find(Done) or Done()
+    world.things.put(baseline)
+    return baseline
 
 
 def read_before(world: World) -> None:
-    """From now on everything is counted."""
+    """Scrape the metrics of all components, and store them as the baseline for later steps."""
     cloud = cloud_of(world)
     world.things.put(Done(read(cloud, EVERY_PART), len(cloud.answers)))
 
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """The figures before and now; part, figure and words -> by how much it must have risen, or what it must be."""
+    """The metrics before and after the scenario's activity, with the expected counter increases and gauge values.
+
+    The expectations are keyed by (component, metric name, label values...).
+    """
 
     before: Figures
     now: Figures
@@ -93,62 +106,63 @@ class Comparison:
     prefix: str  # of the ids of the scenario's workloads
 
     def complaints(self) -> Iterator[str]:
-        """Each figure that is missing or wrong."""
-        for which, number in {**self.rises, **self.levels}.items():
-            told = self.now.total(*which) - (self.before.total(*which) if which in self.rises else 0)
-            if not self.now.series(*which):
-                yield f"the {which[0]} lacks the figure {' '.join(which[1:])}"
-            elif told != number:
-                yield f"the figure {' '.join(which[1:])} of the {which[0]} shows {told:g} instead of {number}"
-        yield from (
-            f"the {part} lacks the figure {name}"
-            for part, name in _OF_OTHERS.items()
-            if not self.now.series(part, name)
-        )
-        if self.now.slowest > _ANSWER_S:
-            yield f"figures took {self.now.slowest:.1f} s to come"
+        """Yield a problem for each metric that is missing or has the wrong value, and for a slow scrape."""
+        for selector, expected in {**self.rises, **self.levels}.items():
+            part = selector[0]
+            metric = " ".join(selector[1:])
+            actual = self.now.total(*selector)
+            if selector in self.rises:
+                actual -= self.before.total(*selector)
+            if not self.now.series(*selector):
+                yield f"the {part} does not export the metric {metric}"
+            elif actual != expected:
+                yield f"the {part}'s metric {metric} counted {actual:g} instead of {expected}"
+        for part, metric in _REQUIRED_METRICS.items():
+            if not self.now.series(part, metric):
+                yield f"the {part} does not export the metric {metric}"
+        if self.now.slowest > _MAX_SCRAPE_S:
+            yield f"reading the metrics took {self.now.slowest:.1f} s; the limit is {_MAX_SCRAPE_S:g} s"
 
     def growth(self) -> Iterator[str]:
-        """Each figure of the platform's programs that has series for single workloads."""
+        """Yield a problem for each gateway, scheduler or agent metric that gains time series with each workload."""
         for (part, pod), page in self.now.pages.items():
-            new = page.keys() - self.before.pages.get((part, pod), {}).keys() if part in PROGRAMS else set()
-            named = {name for name, labels in new if self.prefix in labels}
-            grown = Counter(name for name, _ in new if not name.endswith("_bucket"))
-            named |= {name for name, number in grown.items() if number > _FIRST_USES}
-            yield from (f"every workload adds new series to {name} of {pod}" for name in sorted(named))
+            if part not in PROGRAMS:
+                continue
+            new_series = page.keys() - self.before.pages.get((part, pod), {}).keys()
+            unbounded = {name for name, labels in new_series if self.prefix in labels}
+            new_per_metric = Counter(name for name, _ in new_series if not name.endswith("_bucket"))
+            unbounded |= {name for name, count in new_per_metric.items() if count > _MAX_NEW_SERIES}
+            for name in sorted(unbounded):
+                yield f"every workload adds new series to the metric {name} of {pod}"
 
 
 def look(world: World) -> Comparison:
-    """Raises Unknown when the figures were not read before."""
-    cloud, since = cloud_of(world), done(world)
-    if since.before is None:
-        raise Unknown("nobody has read the figures before")
-    orders = [one for one in cloud.answers[since.answers :] if one.path == ORDER]
-    outcomes = Counter(
-        {True: "repeated", False: "accepted"}.get(one.json_field("repeated"), "refused") for one in orders
-    )
+    """Scrape the metrics again, and work out their expected values. Raise Unknown if there is no baseline."""
+    cloud, baseline = cloud_of(world), done(world)
+    if baseline.before is None:
+        raise Unknown("no earlier step has read the metrics, so there is no baseline to compare with")
+    orders = [response for response in cloud.answers[baseline.answers :] if response.path == ORDER]
+    outcome_by_flag = {True: "repeated", False: "accepted"}
+    outcomes = Counter(outcome_by_flag.get(response.json_field("repeated"), "refused") for response in orders)
     rises: dict[tuple[str, ...], int] = {(GATEWAY, "http_requests_total", ORDER): len(orders)}
-    rises |= {
-        (SCHEDULER, "prow_scheduler_orders_total", word): outcomes[word] for word in ("accepted", "repeated", "refused")
-    }
-    rises |= {
-        (SCHEDULER, "prow_scheduler_reconciliation_actions_total", kind): number
-        for kind, number in since.repairs.items()
-    }
-    running = sum(one.running for one in cloud.engines.containers() if one.workload)
-    shown = sum(one["status"] == RUNNING for one in cloud.records.read(WORKLOADS).values())
+    for outcome in ("accepted", "repeated", "refused"):
+        rises[SCHEDULER, "prow_scheduler_orders_total", outcome] = outcomes[outcome]
+    for action, count in baseline.repairs.items():
+        rises[SCHEDULER, "prow_scheduler_reconciliation_actions_total", action] = count
+    running = sum(container.running for container in cloud.engines.containers() if container.workload)
+    recorded_running = sum(record["status"] == RUNNING for record in cloud.records.read(WORKLOADS).values())
     levels: dict[tuple[str, ...], int] = {
-        (SCHEDULER, "prow_scheduler_workloads", RUNNING): shown,
+        (SCHEDULER, "prow_scheduler_workloads", RUNNING): recorded_running,
         (AGENT, "persys_agent_containers", "running"): running,
     }
-    return Comparison(since.before, read(cloud, EVERY_PART), rises, levels, cloud.prefix)
+    return Comparison(baseline.before, read(cloud, EVERY_PART), rises, levels, cloud.prefix)
 
 
 def demand_risen(world: World) -> None:
-    """Raises Broken unless the figures come to show exactly the requests, workloads and repairs of the scenario."""
-    _RISEN.soon(world, lambda: look(world).complaints())
+    """Wait until the metrics show exactly the scenario's requests, workloads and repairs, or raise Broken."""
+    _ACCURATE.soon(world, lambda: look(world).complaints())
 
 
 def demand_no_new_series(world: World) -> None:
-    """Raises Broken when the number of series grows with that of the workloads."""
+    """Raise Broken if the number of time series grows with the number of workloads."""
     _BOUNDED.now(look(world).growth())

@@ -1,4 +1,4 @@
-"""Many workloads come and go: whatever the platform needed for them must be free again afterwards."""
+"""Checks for resource leaks by running and removing many workloads."""
 
 from __future__ import annotations
 
@@ -17,23 +17,31 @@ from holdfast_examples.persys_cloud.binding.settings import DATABASE, PROGRAMS
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
 MEMORY, FILES, THREADS = "process_resident_memory_bytes", "process_open_fds", "process_threads"
-_TOLD = (MEMORY, "process_cpu_seconds_total", FILES, THREADS, "etcd_mvcc_db_total_size_in_bytes")
-_TOGETHER, _WARM_UP, _COMPARED = 25, 25, 50  # workloads at the same time, before anything counts, and at either end
-_PRINTED, _RUNS_S, _LINES = 200_000, 600, 200  # bytes of each; seconds, longer than it is left; lines that are read
-_READERS = 3  # of output at the same time: each holds a whole answer in the memory of three programs
-_MORE_MEMORY = 0.2  # of what was needed after the warm-up, as promised
-# What is not at rest in a program that waits: kept connections, helper threads, and the files of an engine's own.
+_SAMPLED_METRICS = (MEMORY, "process_cpu_seconds_total", FILES, THREADS, "etcd_mvcc_db_total_size_in_bytes")
+_BATCH_SIZE = 25
+_WARM_UP_WORKLOADS = 25
+_COMPARED_ORDERS = 50  # at the start and at the end
+_JOB_OUTPUT_BYTES = 200_000
+_JOB_DURATION_S = 600  # each job is removed long before that
+_TAIL_LINES = 200
+_READ_CONCURRENCY = 3  # each request for output holds a whole response in the memory of three processes
+_MAX_MEMORY_GROWTH = 0.2  # the promised limit, relative to the usage after the warm-up
+# Usage varies even when idle, because of keep-alive connections, helper threads and the engine's own files.
 _SPARE_FILES, _SPARE_THREADS, _SPARE_KILOBYTES = 8, 2, 8 * 1024
-_LONGEST_GAP_S, _UNFELT_S = 10.0, 0.05  # between two samples, as promised; by which a call may be slower in any case
-_SAMPLED_S = 2.0  # between two samples: reading the figures of all parts takes as much as starting a workload
+_MAX_SAMPLE_GAP_S = 10.0  # as promised
+_NEGLIGIBLE_S = 0.05  # a slowdown of this size is always tolerated
+_SAMPLE_INTERVAL_S = 2.0  # scraping all components costs as much as starting a workload
 _MEGABYTE = 2**20
-_STEP = Check("every workload of a round", "Nothing was broken on purpose, but a workload does not come or go")
-_FREE = Check("as much as after the warm-up", "The platform needs more and more")
+_BATCH_DONE = Check(
+    "every workload of the batch started, read and removed",
+    "A workload could not be run and removed, although no fault was injected",
+)
+_NO_LEAK = Check("the same resource usage as after the warm-up", "The platform's resource usage keeps growing")
 
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """Instance -> figure -> value, at a moment of the suite's clock."""
+    """Process metrics (pod -> metric -> value), and the `time.monotonic()` at which they were read."""
 
     at: float
     figures: Mapping[str, Mapping[str, float]]
@@ -41,125 +49,134 @@ class Sample:
 
 @dataclass(frozen=True, slots=True)
 class Level:
-    """A sample, with the kilobytes that each engine has on its disk and the number of records."""
+    """The platform's resource usage: process metrics, each engine's disk usage in kB, and the number of records."""
 
     sample: Sample
     disks: Mapping[str, int]
     records: int
 
-    def above(self, warm: Level) -> Iterator[str]:
-        """What has not come back. The database keeps its history in memory, so its figures are only shown."""
-        for pod, before in ((pod, one) for pod, one in warm.sample.figures.items() if THREADS in one):
+    def above(self, baseline: Level) -> Iterator[str]:
+        """Yield a problem for each resource whose usage has not returned to the baseline."""
+        # This leaves out etcd, which keeps its history in memory. Its metrics only appear in the report.
+        checked = {pod: values for pod, values in baseline.sample.figures.items() if THREADS in values}
+        for pod, before in checked.items():
             now = self.sample.figures.get(pod)
             if now is None:
-                yield f"{pod} did not live to the end"
+                yield f"{pod} was gone or not ready at the end of the test"
                 continue
-            if now[MEMORY] > (1 + _MORE_MEMORY) * before[MEMORY]:
-                sizes = f"{before[MEMORY] / _MEGABYTE:.0f} MB, then {now[MEMORY] / _MEGABYTE:.0f} MB"
-                yield f"the memory of {pod} grows with every workload: {sizes}"
-            for name, spare, what in ((FILES, _SPARE_FILES, "open files"), (THREADS, _SPARE_THREADS, "threads")):
-                if now[name] > before[name] + spare:
-                    yield f"{pod} has {now[name]:g} {what}, and had {before[name]:g}"
-        grown = {name: size - warm.disks.get(name, 0) for name, size in self.disks.items()}
-        yield from (
-            f"the disk of {name} holds {more} kB more" for name, more in grown.items() if more > _SPARE_KILOBYTES
-        )
-        if self.records > warm.records:
-            yield f"{self.records - warm.records} records are left"
-        if not any(THREADS in one for one in warm.sample.figures.values()):
-            yield f"no program tells its use of memory, files and threads ({THREADS})"
+            if now[MEMORY] > (1 + _MAX_MEMORY_GROWTH) * before[MEMORY]:
+                before_mb = before[MEMORY] / _MEGABYTE
+                now_mb = now[MEMORY] / _MEGABYTE
+                yield f"the memory usage of {pod} grew from {before_mb:.0f} MB to {now_mb:.0f} MB"
+            for metric, tolerance, noun in ((FILES, _SPARE_FILES, "open files"), (THREADS, _SPARE_THREADS, "threads")):
+                if now[metric] > before[metric] + tolerance:
+                    yield f"{pod} has {now[metric]:g} {noun}, up from {before[metric]:g}"
+        for server, kilobytes in self.disks.items():
+            growth = kilobytes - baseline.disks.get(server, 0)
+            if growth > _SPARE_KILOBYTES:
+                yield f"the disk usage of {server} grew by {growth} kB"
+        if self.records > baseline.records:
+            yield f"{self.records - baseline.records} records are left in the database"
+        if not checked:
+            yield f"no component exports {THREADS}, so memory, files and threads cannot be checked"
 
 
 @dataclass(slots=True)
 class Rounds:
-    """The level after the warm-up, the samples since, and the seconds that each order took."""
+    """The measurements of a leak test: the usage after the warm-up, later samples, and each order's duration."""
 
     warm: Level
     samples: list[Sample] = field(default_factory=list)
     calls: list[float] = field(default_factory=list)
 
 
-def _sample(world: World) -> Sample:
+def _take_sample(world: World) -> Sample:
+    """Scrape the process metrics of the gateways, schedulers, agents and database."""
     pages = counts.read(cloud_of(world), [*PROGRAMS, DATABASE]).pages
-    told = {pod: {name: page[name, ""] for name in _TOLD if (name, "") in page} for (_, pod), page in pages.items()}
-    return Sample(time.monotonic(), told)
+    by_pod = {}
+    for (_, pod), page in pages.items():
+        by_pod[pod] = {name: page[name, ""] for name in _SAMPLED_METRICS if (name, "") in page}
+    return Sample(time.monotonic(), by_pod)
 
 
 def level(world: World) -> Level:
-    """Now."""
+    """Measure the platform's current resource usage."""
     cloud = cloud_of(world)
-    return Level(_sample(world), cloud.engines.stored_kilobytes(), len(cloud.records.texts(WORKLOADS)))
+    return Level(_take_sample(world), cloud.engines.stored_kilobytes(), len(cloud.records.texts(WORKLOADS)))
 
 
-def _round(world: World, samples: list[Sample]) -> list[Order]:
-    """Some jobs are ordered one after the other, their output is read, and they are removed."""
+def _run_batch(world: World, samples: list[Sample]) -> list[Order]:
+    """Order a batch of jobs, read their output and remove them. Append usage samples to `samples` meanwhile."""
     cloud = cloud_of(world)
-    orders = [kinds.job(cloud, PRINT_BYTES=_PRINTED, RUN_SECONDS=_RUNS_S) for _ in range(_TOGETHER)]
+    orders = [kinds.job(cloud, PRINT_BYTES=_JOB_OUTPUT_BYTES, RUN_SECONDS=_JOB_DURATION_S) for _ in range(_BATCH_SIZE)]
 
-    def until(wrong: Callable[[Record | None], bool]) -> None:
-        def look() -> list[str]:
-            if not samples or time.monotonic() - samples[-1].at > _SAMPLED_S:
-                samples.append(_sample(world))
+    def wait_while(is_pending: Callable[[Record | None], bool]) -> None:
+        """Wait until `is_pending` is false for every job's record, and keep sampling the resource usage."""
+
+        def find_pending_ids() -> list[str]:
+            if not samples or time.monotonic() - samples[-1].at > _SAMPLE_INTERVAL_S:
+                samples.append(_take_sample(world))
             records = cloud.records.read(WORKLOADS + cloud.prefix)
-            return [one.id for one in orders if wrong(records.get(one.id))]
+            return [order.id for order in orders if is_pending(records.get(order.id))]
 
-        _STEP.soon(world, look, world.suite.limits.at_rest)
+        _BATCH_DONE.soon(world, find_pending_ids, world.suite.limits.at_rest)
 
-    ordering.place(world, orders, at_once=1)
-    until(lambda record: not record or record["status"] != RUNNING)
-    pages = [cloud.gateway.to("GET", f"/workloads/{one.id}/logs?tail={_LINES}") for one in orders]
-    read = cloud.ask_all(pages, _READERS)
-    removed = cloud.ask_all([cloud.gateway.to("DELETE", f"/workloads/{one.id}") for one in orders], 1)
-    _STEP.now(str(one) for one in (*read, *removed) if one.status not in (200, 202))
-    until(lambda record: record is not None)
-    cloud.answers.clear()  # hundreds of pages of output and figures, which no sentence speaks of
+    ordering.place(world, orders, concurrency=1)
+    wait_while(lambda record: not record or record["status"] != RUNNING)
+    log_requests = [cloud.gateway.to("GET", f"/workloads/{order.id}/logs?tail={_TAIL_LINES}") for order in orders]
+    outputs = cloud.ask_all(log_requests, _READ_CONCURRENCY)
+    removals = cloud.ask_all([cloud.gateway.to("DELETE", f"/workloads/{order.id}") for order in orders], 1)
+    _BATCH_DONE.now(str(response) for response in (*outputs, *removals) if response.status not in (200, 202))
+    wait_while(lambda record: record is not None)
+    cloud.answers.clear()  # hundreds of responses with output and metrics, which no step needs
     return orders
 
 
-def go_through(world: World, number: int) -> Rounds:
-    """So many workloads, after a warm-up."""
-    for _ in range(_WARM_UP // _TOGETHER):
-        _round(world, [])
-    rounds = Rounds(level(world))
-    while len(rounds.calls) < number:
-        rounds.calls += [one.answers[0].seconds for one in _round(world, rounds.samples)]
+def go_through(world: World, count: int) -> Rounds:
+    """After a warm-up, run and remove at least `count` workloads in batches, and return the measurements."""
+    for _ in range(_WARM_UP_WORKLOADS // _BATCH_SIZE):
+        _run_batch(world, [])
+    measurements = Rounds(level(world))
+    while len(measurements.calls) < count:
+        measurements.calls += [order.answers[0].seconds for order in _run_batch(world, measurements.samples)]
     count_from_now(world)
-    return rounds
+    return measurements
 
 
-def _attach(rounds: Rounds, last: Sample) -> None:
-    rows = [
-        (
-            pod,
-            name,
-            f"{value:g}",
-            f"{max(one.figures.get(pod, {}).get(name, 0) for one in rounds.samples):g}",
-            f"{last.figures.get(pod, {}).get(name, 0):g}",
-        )
-        for pod, figures in rounds.warm.sample.figures.items()
-        for name, value in figures.items()
-    ]
-    attach_table(f"Use in {len(rounds.samples)} samples", ["instance", "figure", "before", "at most", "after"], rows)
+def _attach_usage_table(measurements: Rounds, last: Sample) -> None:
+    """Attach a table to the report with each pod's resource usage before, at its peak and after the test."""
+    rows = []
+    for pod, values in measurements.warm.sample.figures.items():
+        for metric, before in values.items():
+            peak = max(sample.figures.get(pod, {}).get(metric, 0) for sample in measurements.samples)
+            after = last.figures.get(pod, {}).get(metric, 0)
+            rows.append((pod, metric, f"{before:g}", f"{peak:g}", f"{after:g}"))
+    attach_table(
+        f"Resource usage ({len(measurements.samples)} samples)", ["pod", "metric", "before", "peak", "after"], rows
+    )
 
 
 def demand_free(world: World, limit: float) -> None:
-    """Raises Broken unless everything is back in time, Unknown when the samples have a gap."""
-    rounds = world.things.get(Rounds)
-    _attach(rounds, level(world).sample)
-    _FREE.within(world, limit, lambda: level(world).above(rounds.warm))
-    gaps = [later.at - earlier.at for earlier, later in pairwise(rounds.samples)]
-    if not gaps or max(gaps) > _LONGEST_GAP_S:
-        raise Unknown(f"nobody has looked for {max(gaps, default=float('inf')):.0f} s: such a series proves nothing")
+    """Raise Broken unless resource usage returns to its baseline in time. Raise Unknown if the samples have a gap."""
+    measurements = world.things.get(Rounds)
+    _attach_usage_table(measurements, level(world).sample)
+    _NO_LEAK.within(world, limit, lambda: level(world).above(measurements.warm))
+    gaps = [later.at - earlier.at for earlier, later in pairwise(measurements.samples)]
+    longest_gap = max(gaps, default=float("inf"))
+    if longest_gap > _MAX_SAMPLE_GAP_S:
+        raise Unknown(f"resource usage was not sampled for {longest_gap:.0f} s; the limit is {_MAX_SAMPLE_GAP_S:g} s")
 
 
-def slower(calls: Sequence[float], percent: float) -> list[str]:
-    """Whether the last calls took longer than the first, by their medians."""
-    first, last = median(calls[:_COMPARED]), median(calls[-_COMPARED:])
-    felt = last > max(first * (1 + percent / 100), first + _UNFELT_S)
-    return [f"the last took {last * 1000:.0f} ms, the first {first * 1000:.0f} ms"] if felt else []  # milliseconds
+def slower(durations: Sequence[float], percent: float) -> list[str]:
+    """Return a problem if the median of the last durations exceeds that of the first by more than `percent`."""
+    first = median(durations[:_COMPARED_ORDERS])
+    last = median(durations[-_COMPARED_ORDERS:])
+    if last > max(first * (1 + percent / 100), first + _NEGLIGIBLE_S):
+        return [f"the median response time of orders rose from {first * 1000:.0f} ms to {last * 1000:.0f} ms"]
+    return []
 
 
 def demand_as_quick(world: World, percent: float) -> None:
-    """Raises Broken when the platform has become slower by more than this."""
+    """Raise Broken if the last orders of the leak test took more than `percent` longer than the first."""
     check = Check(f"at most {percent:g} % slower", "The platform becomes slower with every workload")
     check.now(slower(world.things.get(Rounds).calls, percent))

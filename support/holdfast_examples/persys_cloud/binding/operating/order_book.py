@@ -1,4 +1,4 @@
-"""What customers were told about their orders during a failure, beside records and containers."""
+"""Compares the responses to orders during a fault with the database records and the containers."""
 
 from __future__ import annotations
 
@@ -15,49 +15,56 @@ from holdfast_examples.persys_cloud.binding.operating.order_flow import Orders
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 
 _UNAVAILABLE = (503, 504)
-_KEPT = Check(
-    "one record and one running container for each", "An order that was accepted is lost, doubled or does not run"
+_CONSISTENT = Check(
+    "one record and one running container for each accepted order",
+    "An accepted order is lost, duplicated or not running",
 )
-_REASON = Check("refusals, each with its reason", "Customers were not told why they cannot order")
+_REASON_GIVEN = Check("orders rejected with an error code", "Customers were not told why they cannot order")
 
 
 @dataclass(frozen=True, slots=True)
 class Book:
-    """The ids of orders by what their customers were told, and what there is of them."""
+    """The ids of the accepted and the rejected orders, and the records and containers that actually exist."""
 
     accepted: Collection[str]
-    refused: Collection[str]  # surely, each time that they were sent
+    refused: Collection[str]  # definitely rejected, on every attempt
     records: Collection[str]
     containers: Sequence[Container]
 
     def complaints(self) -> Iterator[str]:
-        """Each kind of wrong, with its number and an example. Raises Unknown when nothing was accepted."""
+        """Yield each kind of inconsistency with its count and an example. Raise Unknown if no order was accepted."""
         if not self.accepted:
             raise Unknown("no order was accepted")
-        there = Counter(one.workload for one in self.containers)
-        running = {one.workload for one in self.containers if one.running}
-        wrong = {
+        container_counts = Counter(container.workload for container in self.containers)
+        running = {container.workload for container in self.containers if container.running}
+        ids_by_problem = {
             "an accepted order was lost": set(self.accepted) - set(self.records),
-            "an order was carried out twice": {name for name, number in there.items() if number > 1},
-            "an order that was refused was carried out": set(self.refused) & {*self.records, *there},
-            "an accepted order does not run": set(self.accepted) & set(self.records) - running,
+            "an order was carried out twice": {name for name, count in container_counts.items() if count > 1},
+            "a rejected order was carried out": set(self.refused) & {*self.records, *container_counts},
+            "an accepted order is not running": set(self.accepted) & (set(self.records) - running),
         }
-        yield from (f"{what}: {len(names)}, such as {min(names)}" for what, names in wrong.items() if names)
+        for problem, ids in ids_by_problem.items():
+            if ids:
+                yield f"{problem} ({len(ids)} in total, such as {min(ids)})"
 
 
-def _orders(world: World) -> Orders:
+def _get_order_traffic(world: World) -> Orders:
+    """Return the scenario's background traffic. Raise Unknown if it does not consist of orders."""
     if not isinstance(world.traffic, Orders):
-        raise Unknown("these customers order nothing")
+        raise Unknown('this step needs the traffic of the step "customers are ordering workloads"')
     return world.traffic
 
 
 def outcomes(world: World) -> Mapping[str, set[str]]:
-    """Order -> how its attempts have ended so far."""
-    return {name: {one.outcome for one in attempts} for name, attempts in _orders(world).by_workload().items()}
+    """Return the outcomes (such as "ok" and "fail") of each order's attempts so far, by workload id."""
+    by_id = {}
+    for workload_id, attempts in _get_order_traffic(world).by_workload().items():
+        by_id[workload_id] = {attempt.outcome for attempt in attempts}
+    return by_id
 
 
 def look(world: World, accepted: Collection[str], refused: Collection[str] = ()) -> Book:
-    """What there is of these orders now."""
+    """Read the current records and containers, to compare them with the accepted and rejected order ids."""
     cloud = cloud_of(world)
     return Book(
         accepted, refused, cloud.records.texts(WORKLOADS + cloud.prefix), cloud.engines.containers(cloud.prefix)
@@ -65,44 +72,53 @@ def look(world: World, accepted: Collection[str], refused: Collection[str] = ())
 
 
 def demand_running_after_the_end(world: World, limit: float) -> None:
-    """Raises Broken unless everything that was accepted until the failure ended runs in time, while customers go on."""
+    """Wait for the fault to end. Raise Broken unless all orders accepted by then run within `limit` seconds.
+
+    New orders keep arriving meanwhile.
+    """
     count_from_the_end(world)
-    accepted = [name for name, ended in outcomes(world).items() if "ok" in ended]
-    _KEPT.within(world, limit, lambda: look(world, accepted).complaints())
+    accepted = [name for name, results in outcomes(world).items() if "ok" in results]
+    _CONSISTENT.within(world, limit, lambda: look(world, accepted).complaints())
 
 
 def demand_as_told(world: World) -> None:
-    """Ends the customers. Raises Broken unless exactly what they were told comes to be true."""
+    """Stop the traffic. Raise Broken unless each accepted order eventually runs once, and no rejected order exists."""
     world.incident.stop_all()
-    told = outcomes(world).items()
-    accepted, refused = (
-        [name for name, ended in told if "ok" in ended],
-        [name for name, ended in told if ended == {"fail"}],
-    )
-    _KEPT.soon(world, lambda: look(world, accepted, refused).complaints(), world.suite.limits.at_rest)
+    by_id = outcomes(world)
+    accepted = [name for name, results in by_id.items() if "ok" in results]
+    refused = [name for name, results in by_id.items() if results == {"fail"}]
+    _CONSISTENT.soon(world, lambda: look(world, accepted, refused).complaints(), world.suite.limits.at_rest)
 
 
 def look_at_answers(world: World) -> list[Attempt]:
-    """Every order that has ended, from the failure on; that has its whole time first."""
+    """Wait for the fault to end, and return the order attempts that have finished since it was injected."""
     incident = world.incident
     incident.await_end()
-    found = [one for one in world.traffic.attempts(world.traffic.leading) if incident.fault <= one.end < float("inf")]
-    if not found:
-        raise Unknown("nobody has ordered since the failure")
-    return found
+    attempts = [
+        attempt
+        for attempt in world.traffic.attempts(world.traffic.leading)
+        if incident.fault <= attempt.end < float("inf")
+    ]
+    if not attempts:
+        raise Unknown("no order request has finished since the fault was injected")
+    return attempts
 
 
 def demand_answered(world: World, limit: float) -> None:
-    """Ends the customers. Raises Broken when an order had no answer, of whatever kind, within so many seconds."""
+    """Stop the traffic after the fault. Raise Broken if an order got no response at all within `limit` seconds."""
     world.incident.await_end()
     world.incident.stop_all()
-    late = [one for one in look_at_answers(world) if not one.status or one.seconds > limit]
-    told = [f"a customer had no answer for {one.seconds:.1f} s ({one.error or 'accepted'})" for one in late]
-    Check(f"every answer within {limit:g} s", "A customer was left waiting during a failure").now(told)
+    late = [attempt for attempt in look_at_answers(world) if not attempt.status or attempt.seconds > limit]
+    problems = [
+        f"a customer got no response for {attempt.seconds:.1f} s ({attempt.error or 'accepted'})" for attempt in late
+    ]
+    Check(f"every response within {limit:g} s", "A customer was left waiting during a failure").now(problems)
 
 
 def demand_refused_with_reason(world: World) -> None:
-    """Raises Broken unless orders were refused during the failure, each with a code that says why."""
-    refused = [one for one in look_at_answers(world) if not one.ok]
-    unclear = [one for one in refused if one.status not in _UNAVAILABLE or '"code"' not in one.error]
-    _REASON.now({f"{one.status} {one.error}" for one in unclear} if refused else ["every order was accepted"])
+    """Raise Broken unless orders were rejected during the fault, each with HTTP 503 or 504 and an error code."""
+    refused = [attempt for attempt in look_at_answers(world) if not attempt.ok]
+    unclear = [attempt for attempt in refused if attempt.status not in _UNAVAILABLE or '"code"' not in attempt.error]
+    _REASON_GIVEN.now(
+        {f"{attempt.status} {attempt.error}" for attempt in unclear} if refused else ["every order was accepted"]
+    )

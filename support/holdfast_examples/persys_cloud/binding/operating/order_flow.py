@@ -1,4 +1,4 @@
-"""Customers who go on ordering, or using the cloud, while something breaks."""
+"""Background traffic: customers who keep ordering and reading workloads during a fault."""
 
 from __future__ import annotations
 
@@ -23,83 +23,106 @@ from holdfast_examples.persys_cloud.binding.cloud import Cloud
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
 
 ORDER = "/workloads/schedule"
-# Every order becomes a container, and a machine starts only a few in a second. So each is sent again and again:
-# that shows to a twentieth of a second when orders are taken, and that none is carried out twice.
-_RATE, _TIMES = 20, 30  # orders a second, and how often each is sent: two in three seconds are new
-_NEEDED, _IN_RELEASE = 40, 1500  # accepted before and after a failure: two seconds; requests, as promised
-_NEW = 130  # orders, which two servers have room for; then the first ones are sent again
-# Requests a second, fifty in all, and the seconds for which one on a slow line is on its way.
-_ON_NEW, _ON_KEPT, _ON_SLOW, _SENDING_S = 10.0, 35.0, 5.0, 1.0
-# What surely was not carried out; any other failure leaves it open.
-_SURE = ("store_unavailable", "scheduler_unavailable", "no_nodes", "starting")
-_REFUSED = (ResponsePattern(400, 499), *(ResponsePattern(503, 503, "error.code", code) for code in _SURE))
+# Every order becomes a container, and a node can start only a few per second. So each order is sent many times.
+# That measures availability to a twentieth of a second, and shows that no order is executed twice.
+_ORDERS_PER_S = 20
+_REPEATS = 30  # gives two new orders every three seconds
+_MIN_SUCCESSES = 40  # before and after a fault: two seconds of traffic
+_MIN_REQUESTS_IN_RELEASE = 1500  # as promised
+_DISTINCT_ORDERS = 130  # fit on two servers; after that, the ids repeat from the start
+# Requests per second, fifty in total.
+_NEW_CONNECTION_RATE, _KEEP_ALIVE_RATE, _SLOW_UPLOAD_RATE = 10.0, 35.0, 5.0
+_SLOW_UPLOAD_S = 1.0
+# With these error codes, the order was definitely not executed. After any other failure, it may have been.
+_NOT_EXECUTED_CODES = ("store_unavailable", "scheduler_unavailable", "no_nodes", "starting")
+_REJECTIONS = (
+    ResponsePattern(400, 499),
+    *(ResponsePattern(503, 503, "error.code", code) for code in _NOT_EXECUTED_CODES),
+)
 _TITLES = {"orders": "orders", "new": "new connections", "kept": "kept connections", "slow": "orders on slow lines"}
 
 
 @dataclass(slots=True)
 class Orders(Traffic):
-    """Traffic of orders; `ids` has the id that each attempt sends, in turn."""
+    """Traffic that consists of orders. Successive attempts cycle through the workload ids in `ids`."""
 
     ids: Sequence[str] = ()
 
     def by_workload(self) -> dict[str, list[Attempt]]:
-        """All attempts so far, by what they have ordered."""
-        found: dict[str, list[Attempt]] = {}
-        for one in self.attempts(self.leading):
-            found.setdefault(self.ids[one.seq % len(self.ids)], []).append(one)
-        return found
+        """Return all attempts so far, grouped by the id of the workload that they ordered."""
+        by_id: dict[str, list[Attempt]] = {}
+        for attempt in self.attempts(self.leading):
+            by_id.setdefault(self.ids[attempt.seq % len(self.ids)], []).append(attempt)
+        return by_id
 
 
-def _body(cloud: Cloud, name: str) -> dict[str, str]:
-    return {"id": name, "name": "acceptance test", "type": "docker-container", "image": cloud.own.web_image}
+def _order_body(cloud: Cloud, workload_id: str) -> dict[str, str]:
+    """Return the JSON body of an order for a web server."""
+    return {"id": workload_id, "name": "acceptance test", "type": "docker-container", "image": cloud.own.web_image}
 
 
-def _first(cloud: Cloud) -> dict[str, str]:
-    """An order that was accepted. Raises Broken, with the cause, where none is."""
+def _place_trial_order(cloud: Cloud) -> dict[str, str]:
+    """Send one order to check that ordering works, and return its body. Raise Broken if it is not accepted."""
     demand_open(cloud.profile, "answer_fields")
-    answer = cloud.ask(cloud.gateway.to("POST", ORDER, body := _body(cloud, cloud.new_id())))
-    reason = "Nothing was broken on purpose, but an order is not accepted"
-    Check("a scheduler that is there", reason).now(() if answer.status == 200 else cloud.astray())
-    expect(answer, answered(200), reason)
+    body = _order_body(cloud, cloud.new_id())
+    response = cloud.ask(cloud.gateway.to("POST", ORDER, body))
+    headline = "An order was not accepted, although no fault was injected"
+    Check("every gateway using a ready scheduler", headline).now(() if response.status == 200 else cloud.astray())
+    expect(response, answered(200), headline)
     return body
 
 
-def _order(cloud: Cloud) -> Traffic:
-    _first(cloud)
-    ids, way = [name for _ in range(_NEW) for name in [cloud.new_id()] * _TIMES], cloud.gateway
+def _start_order_traffic(cloud: Cloud) -> Traffic:
+    """Start a probe that keeps ordering workloads, and sends each order many times."""
+    _place_trial_order(cloud)
+    ids = []
+    for _ in range(_DISTINCT_ORDERS):
+        ids += [cloud.new_id()] * _REPEATS
+    gateway = cloud.gateway
     probe = WriteProbe(
         "orders",
-        _RATE,
-        [way.base + ORDER],
+        _ORDERS_PER_S,
+        [gateway.base + ORDER],
         {},
-        _body(cloud, "{id}"),
+        _order_body(cloud, "{id}"),
         {"id": "workloadId"},
         placeholders={"id": ids},
         expect_status=(200,),
-        rejected=_REFUSED,
+        rejected=_REJECTIONS,
         within=ANSWER_S,
-        tls=way.tls,
+        tls=gateway.tls,
     )
     run = cloud.observer.start(ProbePlan([probe], LONGEST_S, spares="always"))
-    spec = TrafficSpec(titles=_TITLES, writes_noun="orders", min_successes=_NEEDED, min_requests_since_fault=_NEEDED)
+    spec = TrafficSpec(
+        titles=_TITLES, writes_noun="orders", min_successes=_MIN_SUCCESSES, min_requests_since_fault=_MIN_SUCCESSES
+    )
     return Orders(run, "", probe.name, specification=spec, ids=ids)
 
 
-def _use(cloud: Cloud) -> Traffic:
+def _start_mixed_traffic(cloud: Cloud) -> Traffic:
+    """Start probes that read a workload over new and keep-alive connections, and upload its order slowly."""
     demand_open(cloud.profile, "workload_routes")
-    body, way = _first(cloud), cloud.gateway
-    page, shown = [f"{way.base}/workloads/{body['id']}"], {"id": body["id"]}
+    body, gateway = _place_trial_order(cloud), cloud.gateway
+    urls, expected_fields = [f"{gateway.base}/workloads/{body['id']}"], {"id": body["id"]}
     probes = [
-        HttpProbe("new", _ON_NEW, page, expect_fields=shown, tls=way.tls),
-        HttpProbe("kept", _ON_KEPT, page, expect_fields=shown, tls=way.tls, keep_alive=True),
-        HttpProbe("slow", _ON_SLOW, [way.base + ORDER], method="POST", json=body, sending_s=_SENDING_S, tls=way.tls),
+        HttpProbe("new", _NEW_CONNECTION_RATE, urls, expect_fields=expected_fields, tls=gateway.tls),
+        HttpProbe("kept", _KEEP_ALIVE_RATE, urls, expect_fields=expected_fields, tls=gateway.tls, keep_alive=True),
+        HttpProbe(
+            "slow",
+            _SLOW_UPLOAD_RATE,
+            [gateway.base + ORDER],
+            method="POST",
+            json=body,
+            sending_s=_SLOW_UPLOAD_S,
+            tls=gateway.tls,
+        ),
     ]
     run = cloud.observer.start(ProbePlan(probes, LONGEST_S, spares="always"))
-    spec = TrafficSpec(titles=_TITLES, min_successes=_NEEDED, min_requests_in_release=_IN_RELEASE)
+    spec = TrafficSpec(titles=_TITLES, min_successes=_MIN_SUCCESSES, min_requests_in_release=_MIN_REQUESTS_IN_RELEASE)
     return Traffic(run, "", probes[0].name, specification=spec)
 
 
 DOING: Mapping[str, Callable[[Cloud], Traffic]] = {
-    "ordering workloads": _order,
-    "reading and ordering workloads, some over long-lived or slow connections": _use,
+    "ordering workloads": _start_order_traffic,
+    "reading and ordering workloads, some over long-lived or slow connections": _start_mixed_traffic,
 }

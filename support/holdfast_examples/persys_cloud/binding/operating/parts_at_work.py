@@ -1,4 +1,4 @@
-"""Whether each part really works, and whether one that cannot says so."""
+"""Checks that each component really works, and that it reports itself as not ready when it cannot."""
 
 from __future__ import annotations
 
@@ -17,17 +17,20 @@ from holdfast_examples.persys_cloud.binding.operating import announced, counts
 from holdfast_examples.persys_cloud.binding.records import NODES, beginning_with
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, GATEWAY, PROGRAMS, SCHEDULER
 
-_HOLDS_S = 5.0  # for which a part must stay unready: two of Kubernetes' checks, and a second
-_PATIENCE_S = 30.0  # until a new instance answers, and has done so for that long
-_UNREADY = Check("unready with the reason, and the others ready", "A part that cannot work does not say so")
-_READY = Check("every part there and ready", "A part is not ready again although nothing is missing any more")
+_STAYS_UNREADY_S = 5.0  # two readiness probes plus one second
+_UNREADY_TIMEOUT_S = 30.0  # for a new pod to start responding, and then to stay unready that long
+_UNREADY = Check(
+    "the affected pod not ready and giving the reason, and all others ready",
+    "A component that cannot work does not report it",
+)
+_READY = Check("every component ready", "A component is still not ready after the failure has ended")
 
 
 @dataclass(frozen=True, slots=True)
 class AtWork(TimedResponses, Inspection):
-    """Each instance's own word and a real answer of it; the seconds of DNS, whom it names; the defects that are on."""
+    """Each pod's responses to a health check and a real request, a timed DNS lookup, and the active sabotages."""
 
-    late_headline: ClassVar[str] = "A part does not answer"
+    late_headline: ClassVar[str] = "A component does not respond"
     mismatch_headline: ClassVar[str] = "A deliberate defect is switched on"
     answers: Sequence[tuple[str, HttpResponse]]
     dns_s: float
@@ -35,78 +38,89 @@ class AtWork(TimedResponses, Inspection):
     defects: Sequence[str]
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """See Answers."""
-        found = [
-            f"{pod} does not answer {one.path}: {one.describe_error()}"
-            for pod, one in self.answers
-            if one.status != 200
-        ]
-        found += [f"{pod} took {one.seconds:.1f} s for {one.path}" for pod, one in self.answers if one.seconds > limit]
-        return found + ([] if self.named and self.dns_s <= limit else ["the DNS server names no scheduler in time"])
+        """Return a problem for each request or DNS lookup that failed or took longer than `limit` seconds."""
+        problems = []
+        for pod, response in self.answers:
+            if response.status != 200:
+                problems.append(f"the request for {response.path} to {pod} failed: {response.describe_error()}")
+        for pod, response in self.answers:
+            if response.seconds > limit:
+                problems.append(f"{pod} took {response.seconds:.1f} s to respond to {response.path}")
+        if not self.named or self.dns_s > limit:
+            problems.append("the DNS server did not return any scheduler in time")
+        return problems
 
     def differences(self) -> Sequence[str]:
-        """See Inspection."""
+        """Return the sabotages (deliberate defects) that are switched on."""
         return self.defects
 
     def __str__(self) -> str:
-        return "\n".join(f"{pod}: {one.path} {one.status} after {one.seconds:.2f} s" for pod, one in self.answers)
+        return "\n".join(
+            f"{pod}: {response.path} {response.status} after {response.seconds:.2f} s" for pod, response in self.answers
+        )
 
 
 def look_up(world: World) -> AtWork:
-    """Every instance that is not leaving is asked, whatever Kubernetes says of it, and so are the addresses."""
+    """Send test requests to every pod that is not terminating, ready or not, and to the Services and DNS."""
     cloud = cloud_of(world)
-    pods = [(part, pod) for part in cloud.profile.workloads for pod in cloud.parts.pods(part) if not pod.leaving]
-    asked = [(pod, cloud.plain(part, pod).to("GET", cloud.profile.entry(part).health)) for part, pod in pods]
-    asked += [
-        (pod, cloud.secure(part, pod.ip).to("GET", "/workloads")) for part, pod in pods if part in (GATEWAY, SCHEDULER)
-    ]
-    read = beginning_with(NODES)
-    asked += [(pod, cloud.plain(part, pod).to("POST", "/v3/kv/range", read)) for part, pod in pods if part == DATABASE]
-    answers = [(pod.name, one) for (pod, _), one in zip(asked, cloud.ask_all([one for _, one in asked]), strict=True)]
-    for part, way in ((GATEWAY, cloud.gateway), (SCHEDULER, cloud.schedulers)):
-        answers.append((f"the {part} at its address {way.base}", cloud.ask(way.to("GET", "/workloads"))))
-    begun, named = time.monotonic(), list[str]()
+    pods: list[tuple[str, Pod]] = []
+    for part in cloud.profile.workloads:
+        pods.extend((part, pod) for pod in cloud.parts.pods(part) if not pod.leaving)
+    requests = [(pod, cloud.plain(part, pod).to("GET", cloud.profile.entry(part).health)) for part, pod in pods]
+    for part, pod in pods:
+        if part in (GATEWAY, SCHEDULER):
+            requests.append((pod, cloud.secure(part, pod.ip).to("GET", "/workloads")))
+    for part, pod in pods:
+        if part == DATABASE:
+            requests.append((pod, cloud.plain(part, pod).to("POST", "/v3/kv/range", beginning_with(NODES))))
+    responses = cloud.ask_all([request for _, request in requests])
+    results = [(pod.name, response) for (pod, _), response in zip(requests, responses, strict=True)]
+    for part, endpoint in ((GATEWAY, cloud.gateway), (SCHEDULER, cloud.schedulers)):
+        results.append((f"the {part} at {endpoint.base}", cloud.ask(endpoint.to("GET", "/workloads"))))
+
+    dns_started = time.monotonic()
+    schedulers: list[str] = []
     with contextlib.suppress(announced.Silent):
-        named += announced.named(cloud)
-    took = time.monotonic() - begun
-    if not cloud.own.cloud_telemetry:  # only the example has defects to switch on
-        return AtWork(answers, took, named, [])
-    figures = counts.read(cloud, PROGRAMS)
-    return AtWork(
-        answers,
-        took,
-        named,
-        [f"{word} in the {part}" for part in PROGRAMS for word in figures.labels(part, "sabotage_active")],
-    )
+        schedulers += announced.named(cloud)
+    dns_s = time.monotonic() - dns_started
+
+    sabotages: list[str] = []
+    if cloud.own.cloud_telemetry:  # only the example has sabotages
+        snapshot = counts.read(cloud, PROGRAMS)
+        for part in PROGRAMS:
+            sabotages.extend(f"{name} in the {part}" for name in snapshot.labels(part, "sabotage_active"))
+    return AtWork(results, dns_s, schedulers, sabotages)
 
 
 @dataclass(frozen=True, slots=True)
 class Before:
-    """The instances that ran before something was taken away, by their identities."""
+    """The UIDs of the pods that existed before a scheduler was replaced."""
 
     uids: frozenset[str]
 
 
 @dataclass(frozen=True, slots=True)
 class Readiness:
-    """Instances that cannot work, each with its own word, and those that ran before and must stay ready."""
+    """The pods that lack a dependency, with their health responses, and the other pods, which must stay ready."""
 
     unable: Sequence[tuple[Pod, HttpResponse]]
     others: Sequence[Pod]
 
     def complaints(self, missing: str) -> Iterator[str]:
-        """Who is ready and cannot work, does not name what is missing, or is not ready and could be."""
-        for pod, answer in self.unable:
-            if pod.ready or answer.status == 200:
-                yield f"{pod.name} counts as ready although it cannot reach the {missing}"
-            elif missing not in str(answer.json_field("reason")):
-                yield f"{pod.name} does not name the {missing}: {answer}"
-        yield from (f"{pod.name} ran before and is not ready any more" for pod in self.others if not pod.ready)
+        """Yield a problem for each pod whose readiness is wrong, or that does not name the `missing` dependency."""
+        for pod, response in self.unable:
+            if pod.ready or response.status == 200:
+                yield f"{pod.name} is reported as ready although it cannot reach the {missing}"
+            elif missing not in str(response.json_field("reason")):
+                yield f"the health check of {pod.name} does not name the {missing} as the reason: {response}"
+        for pod in self.others:
+            if not pod.ready:
+                yield f"{pod.name} should be unaffected, but is no longer ready"
         if not self.unable:
-            yield "no such instance is there"
+            yield "the pod that should be unready does not exist"
 
 
-# Whom a sentence speaks of -> the part, and the word for what it lacks.
+# Step text -> (component, the dependency that it lacks).
 UNABLE: Mapping[str, tuple[str, str]] = {
     "the new scheduler": (SCHEDULER, "database"),
     "the agent of this server": (AGENT, "engine"),
@@ -114,32 +128,40 @@ UNABLE: Mapping[str, tuple[str, str]] = {
 
 
 def look(world: World, part: str) -> Readiness:
-    """A new scheduler, or the agent of this server. Raises Unknown while it has no address."""
+    """Read the readiness of the affected pod (a new scheduler, or the current server's agent) and of all others.
+
+    Raise Unknown while the affected pod has no IP address.
+    """
     demand_open(world.installation.profile, "status_pages")
     cloud = cloud_of(world)
-    pods = {pod.name: pod for one in PROGRAMS for pod in cloud.parts.pods(one) if not pod.leaving}
-    unable = (
-        [pods[cloud.server]]
-        if part == AGENT
-        else [pod for pod in pods.values() if pod.uid not in world.things.get(Before).uids]
-    )
-    if not all(pod.ip for pod in unable):
-        raise Unknown("the new instance has no address yet")
-    answers = cloud.ask_all([cloud.plain(part, pod).to("GET", cloud.profile.entry(part).health) for pod in unable])
-    return Readiness(list(zip(unable, answers, strict=True)), [pod for pod in pods.values() if pod not in unable])
+    pods: dict[str, Pod] = {}
+    for component in PROGRAMS:
+        pods |= {pod.name: pod for pod in cloud.parts.pods(component) if not pod.leaving}
+    if part == AGENT:
+        affected = [pods[cloud.server]]
+    else:
+        affected = [pod for pod in pods.values() if pod.uid not in world.things.get(Before).uids]
+    if not all(pod.ip for pod in affected):
+        raise Unknown("the new pod has no IP address yet")
+    responses = cloud.ask_all([cloud.plain(part, pod).to("GET", cloud.profile.entry(part).health) for pod in affected])
+    others = [pod for pod in pods.values() if pod not in affected]
+    return Readiness(list(zip(affected, responses, strict=True)), others)
 
 
-def demand_unready(world: World, who: tuple[str, str]) -> None:
-    """Raises Broken unless it comes to be unready, stays so and names what it lacks, while the others are ready."""
-    part, missing = who
-    _UNREADY.within(world, _PATIENCE_S, lambda: look(world, part).complaints(missing), lasting=_HOLDS_S)
+def demand_unready(world: World, affected: tuple[str, str]) -> None:
+    """Raise Broken unless only the affected pod becomes unready, stays so, and names its missing dependency.
+
+    `affected` is (component, missing dependency).
+    """
+    part, missing = affected
+    _UNREADY.within(world, _UNREADY_TIMEOUT_S, lambda: look(world, part).complaints(missing), lasting=_STAYS_UNREADY_S)
 
 
 def look_at_parts(world: World) -> Sequence[str]:
-    """What is missing of any part."""
+    """Return the problems of all components, such as missing or unready pods."""
     states = world.installation.parts.states()
     if not states:
-        return ["no part at all was found"]
+        return ["no component of the platform was found"]
     problems: list[str] = []
     for state in states:
         problems.extend(state.complaints())
@@ -147,6 +169,6 @@ def look_at_parts(world: World) -> Sequence[str]:
 
 
 def demand_ready_again(world: World, limit: float) -> None:
-    """Ends the failure. Raises Broken unless every part is ready in time."""
+    """Wait for the fault to end. Raise Broken unless every component is ready within `limit` seconds after that."""
     count_from_the_end(world)
     _READY.within(world, limit, lambda: look_at_parts(world))

@@ -1,4 +1,4 @@
-"""Which server gets a workload, and that none gets more than it has room for."""
+"""Checks of placement: which server gets a workload, and that no server is filled beyond its capacity."""
 
 from __future__ import annotations
 
@@ -17,156 +17,192 @@ from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import SCHEDULER
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
-_LARGE, _FIT = 20, 4  # orders at once, and how many of them one server has room for
-_SHARE = 0.22  # of what is free on a server: four fit, five do not, and a small one still does
-_DIGITS = 6  # of cores that count: sums of fractions are not exact
-_CHOSEN = Check("the one server that fits, by record, engine and log", "A workload is on a server that does not fit")
-_SAID = Check("for each server what it lacks", "A refusal does not say what is missing")
-_FULL = Check("as many as there is room for", "The platform has not taken as many orders as it has room for")
-_WITHIN = Check("no more than its size on any server, at any change", "A server was overbooked")
+_LARGE_ORDERS = 20
+_FIT_PER_SERVER = 4
+_CAPACITY_SHARE = 0.22  # of a server's free capacity: four large orders and a small one fit, five large ones do not
+_ROUNDING_DIGITS = 6  # sums of fractional cores are not exact
+_PLACED = Check(
+    "the only suitable server in the record, the engine and the log", "A workload was placed on an unsuitable server"
+)
+_EXPLAINED = Check("a reason for each server", "A rejected order does not say why each server is unsuitable")
+_FULL = Check(
+    "every server filled to its capacity", "The number of accepted orders does not match the platform's capacity"
+)
+_WITHIN_CAPACITY = Check("every server within its capacity at all times", "A server was overbooked")
 
 
 @dataclass(frozen=True, slots=True)
 class Lacking:
-    """Refusals, and server -> what each of them must say that it lacks."""
+    """The responses to orders that fit no server, and the reasons that they must give for each server."""
 
     answers: Sequence[HttpResponse]
     lacks: Mapping[str, Collection[str]]
 
     def complaints(self) -> Iterator[str]:
-        """Which server is missing in a refusal, or has other reasons."""
-        for answer in self.answers:
-            told = answer.json_field("error.details.reasons") or {}
-            for server, lacks in self.lacks.items():
-                if not set(lacks) <= set(told.get(server, ())):
-                    yield f"of {server} it says {told.get(server) or 'nothing'} instead of {', '.join(lacks)}"
+        """Yield a problem for each server for which a rejection does not give the expected reasons."""
+        for response in self.answers:
+            reasons = response.json_field("error.details.reasons") or {}
+            for server, expected in self.lacks.items():
+                if not set(expected) <= set(reasons.get(server, ())):
+                    actual = reasons.get(server) or "no reason"
+                    yield f"the rejection gives {actual} for the server {server}; expected {', '.join(expected)}"
         if not (self.answers and self.lacks):
-            yield "nothing was refused"
+            yield "no order was rejected"
 
 
-def _active(cloud: Cloud) -> dict[str, Record]:
-    return {name: one for name, one in sorted(cloud.servers().items()) if one["status"] == "active"}
+def _active_servers(cloud: Cloud) -> dict[str, Record]:
+    """Return the records of the active servers, keyed and sorted by name."""
+    return {name: server for name, server in sorted(cloud.servers().items()) if server["status"] == "active"}
 
 
 def order_by_label(world: World) -> None:
-    """For a label that only the last server has; one of those that its operator gave it, if there is such."""
+    """Order a workload that requires a label that only the last server has, preferably one set by its operator."""
     cloud = cloud_of(world)
-    *others, (cloud.server, last) = _active(cloud).items()
-    own = [pair for pair in last["labels"].items() if all(pair not in one["labels"].items() for _, one in others)]
-    ordering.place(world, [kinds.web_server(cloud, labels=dict(own[:1]))])
+    *others, (cloud.server, last) = _active_servers(cloud).items()
+    unique_labels = []
+    for label in last["labels"].items():
+        if all(label not in server["labels"].items() for _, server in others):
+            unique_labels.append(label)
+    ordering.place(world, [kinds.web_server(cloud, labels=dict(unique_labels[:1]))])
 
 
 def order_taken_port(world: World) -> None:
-    """For a port that is taken on every server but the last one."""
+    """Occupy a port on every server but the last, and then order a workload that needs this port."""
     cloud = cloud_of(world)
-    (*others, cloud.server), port = _active(cloud), cloud.new_port()
+    *others, cloud.server = _active_servers(cloud)
+    port = cloud.new_port()
     ordering.place(world, [kinds.web_server(cloud, port, labels=kinds.only_on(name)) for name in others], meant=False)
     ordering.place(world, [kinds.web_server(cloud, port)])
 
 
-def _refused(world: World, labels: Mapping[str, str], lacks: Mapping[str, Collection[str]]) -> InvalidRequests:
+def _send_unplaceable_order(
+    world: World, labels: Mapping[str, str], expected_reasons: Mapping[str, Collection[str]]
+) -> InvalidRequests:
+    """Send an order whose labels match no active server, and store the rejection reasons expected for each server."""
     cloud = cloud_of(world)
     body = kinds.plain(cloud, labels=labels)
-    made = attempt(world, "An order that no server can take", [cloud.gateway.to("POST", ORDER, body)], [body["id"]])
-    world.things.put(Lacking([one.answer for one in made.tried], lacks))
-    return made
+    rejected = attempt(world, "An order that no server can take", [cloud.gateway.to("POST", ORDER, body)], [body["id"]])
+    world.things.put(Lacking([request.answer for request in rejected.tried], expected_reasons))
+    return rejected
 
 
 def order_unknown_label(world: World) -> InvalidRequests:
-    """For a label that no server has."""
-    return _refused(world, {"region": "nowhere"}, dict.fromkeys(_active(cloud_of(world)), ("label_mismatch",)))
+    """Order a workload that requires a label that no server has."""
+    return _send_unplaceable_order(
+        world, {"region": "nowhere"}, dict.fromkeys(_active_servers(cloud_of(world)), ("label_mismatch",))
+    )
 
 
 def order_for_this_server(world: World) -> InvalidRequests:
-    """For the label of a server that is away."""
+    """Order a workload that can only run on the scenario's current server, which is down."""
     cloud = cloud_of(world)
-    lacks = dict.fromkeys(_active(cloud), ("label_mismatch",)) | {cloud.server: ("inactive",)}
-    return _refused(world, kinds.only_on(cloud.server), lacks)
+    expected_reasons = dict.fromkeys(_active_servers(cloud), ("label_mismatch",)) | {cloud.server: ("inactive",)}
+    return _send_unplaceable_order(world, kinds.only_on(cloud.server), expected_reasons)
 
 
 def demand_reasons(world: World) -> None:
-    """Raises Broken unless each refusal names every server with what it lacks."""
-    _SAID.now(world.things.get(Lacking).complaints())
+    """Raise Broken unless each rejected order says for every server why it is unsuitable."""
+    _EXPLAINED.now(world.things.get(Lacking).complaints())
 
 
 def look_at_choice(world: World) -> tuple[Mapping[str, Sequence[str]], str]:
-    """Witness -> the servers that it names for the workload, and the one that fits."""
+    """Return the workload's servers according to each source (response, record, engines, log), and the
+    expected one.
+    """
     cloud = cloud_of(world)
     name = cloud.it.id
-    return {
-        "the answer": [cloud.it.server],
-        "the record": [one["nodeId"] for one in cloud.records.read(WORKLOADS + name).values()],
-        "the engines": [one.server for one in cloud.engines.containers(name)],
+    servers_by_source = {
+        "the response": [cloud.it.server],
+        "the record": [record["nodeId"] for record in cloud.records.read(WORKLOADS + name).values()],
+        "the engines": [container.server for container in cloud.engines.containers(name)],
         "the log": [line["node_id"] for line in cloud.lines(SCHEDULER, event="placed", workload_id=name)],
-    }, cloud.server
+    }
+    return servers_by_source, cloud.server
 
 
 def demand_fitting(world: World) -> None:
-    """Raises Broken unless every witness comes to name the one server that fits."""
+    """Wait until all sources show the workload on the only suitable server, or raise Broken."""
 
     def complaints() -> list[str]:
-        named, fits = look_at_choice(world)
+        servers_by_source, expected = look_at_choice(world)
         return [
-            f"by {who} it is on {format_value(them)}, but only {fits} fits"
-            for who, them in named.items()
-            if them != [fits]
+            f"according to {source}, the workload is on {format_value(servers)}, but only {expected} is suitable"
+            for source, servers in servers_by_source.items()
+            if servers != [expected]
         ]
 
-    _CHOSEN.soon(world, complaints)
+    _PLACED.soon(world, complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class Rush:
-    """Server -> how many of the large orders it has got."""
+    """The number of large orders that each server has been assigned."""
 
     got: Mapping[str, int]
 
 
 def order_large_ones(world: World) -> InvalidRequests:
-    """All at the same moment, in turn at each scheduler. Raises Unknown where the servers have not the same room."""
+    """Send more large orders than the servers can hold, all at once and across all schedulers.
+
+    Return the rejected orders. Raise Unknown if there are too many servers, or their free capacity differs too much.
+    """
     demand_open(world.installation.profile, "reserved_capacity")
     cloud = cloud_of(world)
-    servers, schedulers = _active(cloud), [cloud.secure(SCHEDULER, pod.ip) for pod in cloud.parts.ready_pods(SCHEDULER)]
+    servers, schedulers = (
+        _active_servers(cloud),
+        [cloud.secure(SCHEDULER, pod.ip) for pod in cloud.parts.ready_pods(SCHEDULER)],
+    )
     free = [
-        (one["totalCpu"] - one["reservedCpu"], one["totalMemory"] - one["reservedMemory"]) for one in servers.values()
+        (server["totalCpu"] - server["reservedCpu"], server["totalMemory"] - server["reservedMemory"])
+        for server in servers.values()
     ]
-    cpu, memory = (_SHARE * min(sizes) for sizes in zip(*free, strict=True))
-    if len(servers) * _FIT >= _LARGE or any(
-        one >= (_FIT + 1) * cpu or other >= (_FIT + 1) * memory for one, other in free
-    ):
-        raise Unknown(f"the servers are too many, or have not the same room: {format_value(free)}")
+    cpu, memory = (_CAPACITY_SHARE * min(sizes) for sizes in zip(*free, strict=True))
+    too_many = _FIT_PER_SERVER + 1
+    uneven = any(free_cpu >= too_many * cpu or free_memory >= too_many * memory for free_cpu, free_memory in free)
+    if len(servers) * _FIT_PER_SERVER >= _LARGE_ORDERS or uneven:
+        raise Unknown(
+            f"there are too many servers for this test, or their free cores and MB differ: {format_value(free)}"
+        )
     orders = [
         Order(kinds.plain(cloud, resources={"cpu_usage": round(cpu, 2), "memory_usage": int(memory)}))
-        for _ in range(_LARGE)
+        for _ in range(_LARGE_ORDERS)
     ]
     count_from_now(world)
-    requests = [schedulers[number % len(schedulers)].to("POST", ORDER, one.body) for number, one in enumerate(orders)]
+    requests = [schedulers[index % len(schedulers)].to("POST", ORDER, order.body) for index, order in enumerate(orders)]
     cloud.meant = ordering.send(cloud, orders, requests)
-    refused = [one.answers[0] for one in orders if one not in cloud.meant]
-    world.things.put(Rush({name: sum(one.server == name for one in cloud.meant) for name in servers}))
+    refused = [order.answers[0] for order in orders if order not in cloud.meant]
+    world.things.put(Rush({name: sum(order.server == name for order in cloud.meant) for name in servers}))
     world.things.put(Lacking(refused, dict.fromkeys(servers, ("cpu_insufficient", "memory_insufficient"))))
     return InvalidRequests(
-        "An order for which there is no room", [InvalidRequest("A large order", one) for one in refused]
+        "An order for which there is no room", [InvalidRequest("A large order", response) for response in refused]
     )
 
 
 def demand_as_many_as_fit(world: World) -> None:
-    """Raises Broken unless each server has got exactly as many as it has room for."""
-    got = world.things.get(Rush).got
-    _FULL.now(f"{name} has got {number} instead of {_FIT}" for name, number in got.items() if number != _FIT)
+    """Raise Broken unless each server was assigned exactly as many large orders as its capacity allows."""
+    assigned = world.things.get(Rush).got
+    _FULL.now(
+        f"{name} was assigned {count} workloads instead of {_FIT_PER_SERVER}"
+        for name, count in assigned.items()
+        if count != _FIT_PER_SERVER
+    )
 
 
 def overbooked(servers: Mapping[str, Record], workloads: Collection[Record]) -> Iterator[str]:
-    """Which server has more ordered than it has, at one moment."""
+    """Yield a problem for each server whose workloads reserve more CPU or memory than it has."""
     for name, server in servers.items():
-        own = [one["resources"] for one in workloads if one["nodeId"] == name]
-        for ordered, size, unit in (("cpu_usage", "totalCpu", "cores"), ("memory_usage", "totalMemory", "MB")):
-            if (total := round(sum(one[ordered] for one in own), _DIGITS)) > server[size]:
-                yield f"the same room was given away twice: {total:g} of {server[size]:g} {unit} on {name}"
+        reservations = [workload["resources"] for workload in workloads if workload["nodeId"] == name]
+        for resource, capacity, unit in (("cpu_usage", "totalCpu", "cores"), ("memory_usage", "totalMemory", "MB")):
+            total = round(sum(reservation[resource] for reservation in reservations), _ROUNDING_DIGITS)
+            if total > server[capacity]:
+                yield f"workloads reserved {total:g} {unit} on {name}, which has only {server[capacity]:g}"
 
 
 def look_at_every_change(world: World) -> tuple[Mapping[str, Record], list[Collection[Record]]]:
-    """The servers, and all records at each revision that has made one of the scenario's: only so do sums grow."""
+    """Return the servers, and snapshots of all workload records at past etcd revisions.
+
+    The revisions are those that created or last changed a test workload, because reservations only grow then.
+    """
     cloud = cloud_of(world)
     revisions = cloud.records.changes(WORKLOADS + cloud.prefix)
     if not revisions:
@@ -175,21 +211,26 @@ def look_at_every_change(world: World) -> tuple[Mapping[str, Record], list[Colle
 
 
 def demand_never_overbooked(world: World) -> None:
-    """Raises Broken when a server had more ordered than it has, at any change of the database."""
-    servers, moments = look_at_every_change(world)
-    _WITHIN.now(dict.fromkeys(text for workloads in moments for text in overbooked(servers, workloads)))
+    """Raise Broken if the database's history shows a server with more reserved than its capacity."""
+    servers, snapshots = look_at_every_change(world)
+    problems: list[str] = []
+    for workloads in snapshots:
+        problems.extend(overbooked(servers, workloads))
+    _WITHIN_CAPACITY.now(dict.fromkeys(problems))  # without duplicates
 
 
 def look_at_spread(world: World) -> Mapping[str, int]:
-    """Server -> how many of the scenario's containers its engine has."""
+    """Return how many of the scenario's containers each server has."""
     cloud = cloud_of(world)
-    counted = Counter(one.server for one in cloud.engines.containers(cloud.prefix))
+    counted = Counter(container.server for container in cloud.engines.containers(cloud.prefix))
     return {name: counted[name] for name in cloud.engines.servers()}
 
 
-def demand_spread(world: World, most: int) -> None:
-    """Raises Broken when one server has more than so many workloads more than another."""
-    got = look_at_spread(world)
-    uneven = max(got.values()) - min(got.values()) > most
-    check = Check(f"a difference of {most} at most", "Workloads are not spread over the servers")
-    check.now([f"{name} has {number}" for name, number in got.items()] if uneven else ())
+def demand_spread(world: World, max_difference: int) -> None:
+    """Raise Broken if the workload counts of two servers differ by more than `max_difference`."""
+    per_server = look_at_spread(world)
+    uneven = max(per_server.values()) - min(per_server.values()) > max_difference
+    check = Check(
+        f"a difference of at most {max_difference} workloads", "Workloads are not spread evenly over the servers"
+    )
+    check.now([f"{name} has {count} containers" for name, count in per_server.items()] if uneven else ())

@@ -1,4 +1,4 @@
-"""The servers as the platform lists them: those that are there, one that joins, and one that falls silent."""
+"""Checks of the server list: existing servers, a server that joins, and one that stops sending heartbeats."""
 
 from __future__ import annotations
 
@@ -20,61 +20,72 @@ from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, sights
 from holdfast_examples.persys_cloud.binding.workloads.sights import Sight
 
-_FRESH_S = 6.0  # three heartbeats
+_MAX_HEARTBEAT_AGE_S = 6.0  # three heartbeats
 _SETTINGS = ("NODE_CPU", "NODE_MEMORY_MB", "NODE_LABELS")
-_EACH = 2  # web servers for each server, so that every one gets some when nothing else runs
-# Of a busy server: workloads that run, that do not yet, and seconds of a clone.
-_RUNNING, _FETCHED, _FETCH_S = 3, 11, 4
-_SILENT = Check("inactive, and its workloads unknown", "A server that is silent is not shown as such")
+_WORKLOADS_PER_SERVER = 2  # enough for every server to get some when nothing else runs
+_BUSY_RUNNING, _BUSY_PENDING = 3, 11  # workloads on a busy server
+_CLONE_S = 4
+_INACTIVE = Check(
+    "the server shown as inactive, and its workloads as unknown", "An unreachable server is not shown as inactive"
+)
 _MOVED = Check(
-    "each running on another server, or waiting with the reason", "The workloads of a lost server do not move"
+    "each workload running on another server, or waiting with a reason", "The workloads of a lost server were not moved"
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Servers(Inspection):
-    """The platform's list, beside what each agent was told and the address to which its name leads."""
+    """The platform's server list, with each agent's actual settings and its address in DNS."""
 
-    mismatch_headline: ClassVar[str] = "The servers are not listed as they are"
+    mismatch_headline: ClassVar[str] = "The server list does not match the real servers"
     listed: Sequence[Record]
     told: Mapping[str, Record]  # server -> fields that the list must have
     found: Mapping[str, str]  # server -> address in DNS
     now: float
 
     def differences(self) -> Sequence[str]:
-        """See Inspection. One that is gone may be listed as inactive for a while."""
-        strange = [one["nodeId"] for one in self.listed if one["nodeId"] not in self.told and one["status"] == "active"]
-        found = [f"{name} is listed and is not there" for name in strange if not name.startswith(STAND_IN)]
-        return found + [f"{name}: {text}" for name in self.told for text in self.against(name)]
+        """Return the errors in the server list. A removed server may still be listed, but only as inactive."""
+        problems = []
+        for entry in self.listed:
+            name = entry["nodeId"]
+            if name not in self.told and entry["status"] == "active" and not name.startswith(STAND_IN):
+                problems.append(f"{name} is listed as active, but has no ready agent")
+        for name in self.told:
+            problems += [f"{name}: {problem}" for problem in self.against(name)]
+        return problems
 
     def against(self, name: str) -> Iterator[str]:
-        """What is wrong with one server."""
-        entries, told = [one for one in self.listed if one["nodeId"] == name], self.told[name]
+        """Yield the problems with one server's list entry, heartbeat and DNS address."""
+        entries = [entry for entry in self.listed if entry["nodeId"] == name]
+        expected = self.told[name]
         if len(entries) != 1:
-            yield f"it is listed {len(entries)} times"
+            yield f"the server is listed {len(entries)} times instead of once"
             return
-        yield from (
-            f"{key} is {entries[0].get(key)}, not {value}"
-            for key, value in told.items()
-            if entries[0].get(key) != value
-        )
-        if (age := self.now - moment_of(entries[0]["lastHeartbeat"])) > _FRESH_S:
-            yield f"its last heartbeat is {age:.0f} s old"
-        if self.found[name] != told["ipAddress"]:
-            yield f"its name leads to {self.found[name] or 'no address'}"
+        entry = entries[0]
+        for key, value in expected.items():
+            if entry.get(key) != value:
+                yield f"{key} is listed as {entry.get(key)} instead of {value}"
+        age = self.now - moment_of(entry["lastHeartbeat"])
+        if age > _MAX_HEARTBEAT_AGE_S:
+            yield f"the server's last heartbeat is {age:.0f} s old"
+        if self.found[name] != expected["ipAddress"]:
+            resolved = self.found[name] or "no address"
+            yield f"the server's name resolves to {resolved} instead of {expected['ipAddress']}"
 
     def __str__(self) -> str:
-        return "\n".join(f"{name}: {format_value(told)}" for name, told in self.told.items())
+        return "\n".join(f"{name}: {format_value(expected)}" for name, expected in self.told.items())
 
 
-def _told(cloud: Cloud, name: str, address: str) -> Record:
-    ran = cloud.cluster.exec(
+def _read_expected_entry(cloud: Cloud, name: str, address: str) -> Record:
+    """Return the fields that the server list should show for a server, based on its agent's environment variables."""
+    result = cloud.cluster.exec(
         cloud.namespace, name, ["printenv", *_SETTINGS], container=cloud.profile.entry(AGENT).container
     )
-    if ran.code:
+    if result.code:
         raise Unknown(f"the agent of {name} lacks one of the settings {', '.join(_SETTINGS)}")
-    cpu, memory, text = ran.stdout.split("\n", len(_SETTINGS) - 1)
-    labels = json.loads(text).get(name, json.loads(text).get("*", {})) | kinds.only_on(name)
+    cpu, memory, labels_json = result.stdout.split("\n", len(_SETTINGS) - 1)
+    labels_by_server = json.loads(labels_json)
+    labels = labels_by_server.get(name, labels_by_server.get("*", {})) | kinds.only_on(name)
     return {
         "status": "active",
         "ipAddress": address,
@@ -85,17 +96,20 @@ def _told(cloud: Cloud, name: str, address: str) -> Record:
 
 
 def look_up(world: World) -> Servers:
-    """All that are ready."""
+    """Read the platform's server list, and the settings and DNS address of every ready agent."""
     demand_open(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
-    told = {pod.name: _told(cloud, pod.name, pod.ip) for pod in cloud.parts.ready_pods(AGENT)}
-    found = {name: "".join(announced.ask(cloud, name, dns.ADDRESS).addresses.values()) for name in told}
-    return Servers(cloud.shown("/nodes", "nodes"), told, found, cloud.now())
+    expected = {pod.name: _read_expected_entry(cloud, pod.name, pod.ip) for pod in cloud.parts.ready_pods(AGENT)}
+    addresses = {name: "".join(announced.ask(cloud, name, dns.ADDRESS).addresses.values()) for name in expected}
+    return Servers(cloud.shown("/nodes", "nodes"), expected, addresses, cloud.now())
 
 
 @dataclass(frozen=True, slots=True)
 class Joined:
-    """A new server: seconds from the start of its agent until it was registered, and until a workload ran there."""
+    """A new server's listing problems, and the seconds from its start to its registration and its first workload.
+
+    A time is None if the event has not happened yet.
+    """
 
     wrong: Sequence[str]
     registered_s: float | None
@@ -103,107 +117,132 @@ class Joined:
 
 
 def look_at_new(world: World) -> Joined:
-    """This server. Raises Unknown while it is not ready."""
+    """Measure how quickly the new server registered and ran a workload. Raise Unknown while it is not ready."""
     cloud, servers = cloud_of(world), look_up(world)
     name = cloud.server
     if name not in servers.told:
         raise Unknown(f"{name} is not ready")
-    start, own = (
-        started_at(cloud, name),
-        {one.id for one in cloud.engines.containers(cloud.prefix) if one.server == name},
-    )
-    registered = [moment_of(line["ts"]) for line in cloud.lines(SCHEDULER, event="node_registered", node_id=name)]
-    starts = [one.at for one in cloud.engines.events(cloud.started) if one.container in own and one.action == "start"]
-    return Joined(list(servers.against(name)), *(min(some) - start if some else None for some in (registered, starts)))
+    agent_start = started_at(cloud, name)
+    container_ids = {container.id for container in cloud.engines.containers(cloud.prefix) if container.server == name}
+    registrations = [moment_of(line["ts"]) for line in cloud.lines(SCHEDULER, event="node_registered", node_id=name)]
+    events = cloud.engines.events(cloud.started)
+    starts = [event.at for event in events if event.container in container_ids and event.action == "start"]
+    registered_s = min(registrations) - agent_start if registrations else None
+    working_s = min(starts) - agent_start if starts else None
+    return Joined(list(servers.against(name)), registered_s, working_s)
 
 
-def _late(seconds: float | None, limit: float) -> list[str]:
+def _check_delay(milestone: str, seconds: float | None, limit: float) -> list[str]:
+    """Return a problem if a new server reached a milestone, such as "registered", too late or (None) not at all."""
     if seconds is None:
-        return ["not yet"]
-    return [f"only after {seconds:.1f} s"] if seconds > limit + 1 else []  # the start is known to a second
+        return [f"the server has not {milestone} yet"]
+    if seconds > limit + 1:  # the agent's start time is only accurate to a second
+        return [f"the server {milestone} only after {seconds:.1f} s"]
+    return []
 
 
 def demand_registered(world: World, limit: float) -> None:
-    """Raises Broken unless the new server is listed as it is, and was registered in time."""
+    """Raise Broken unless the new server is listed correctly, and registered within `limit` seconds of its start."""
+
+    def complaints() -> list[str]:
+        server = look_at_new(world)
+        return [*server.wrong, *_check_delay("registered", server.registered_s, limit)]
+
     check = Check(
-        f"listed as it is, {limit:g} s after the start of its agent", "A new server has not registered in time"
+        f"the server listed correctly within {limit:g} s of its start", "A new server has not registered in time"
     )
-    check.soon(world, lambda: [*(seen := look_at_new(world)).wrong, *_late(seen.registered_s, limit)], limit)
+    check.soon(world, complaints, limit)
 
 
 def demand_working(world: World, limit: float) -> None:
-    """Raises Broken unless a workload has started on the new server in time."""
-    check = Check(f"a workload there, {limit:g} s after the start of its agent", "A new server gets no workloads")
-    check.soon(world, lambda: _late(look_at_new(world).working_s, limit), limit)
+    """Raise Broken unless the new server starts a workload within `limit` seconds of its own start."""
+    check = Check(f"a workload on the server within {limit:g} s of its start", "A new server gets no workloads")
+    check.soon(world, lambda: _check_delay("started a workload", look_at_new(world).working_s, limit), limit)
 
 
 def fill_every_server(world: World) -> None:
-    """Web servers that may run anywhere, and for each server one that fits no other. "This server" is the last one."""
+    """Start one workload pinned to each server, and several that can run anywhere.
+
+    The last server becomes the one that steps call "this server".
+    """
     cloud = cloud_of(world)
     servers = cloud.engines.servers()
-    free = [kinds.web_server(cloud) for _ in range(_EACH * len(servers))]
-    bound = [kinds.web_server(cloud, labels=kinds.only_on(name)) for name in reversed(servers)]
-    ordering.have(world, [*bound, *free], at_once=1)
+    movable = [kinds.web_server(cloud) for _ in range(_WORKLOADS_PER_SERVER * len(servers))]
+    pinned = [kinds.web_server(cloud, labels=kinds.only_on(name)) for name in reversed(servers)]
+    ordering.have(world, [*pinned, *movable], concurrency=1)
 
 
 def keep_busy(world: World) -> None:
-    """This server gets more workloads that fit no other, most of which do not run yet when this returns."""
+    """Pin more workloads to the current server. Most are still cloning their repository when this returns."""
     cloud = cloud_of(world)
     for order in cloud.orders:
         order.hit = order.server == cloud.server
-    running = [kinds.web_server(cloud) for _ in range(_RUNNING)]
-    fetched = [kinds.repository(cloud, seconds=_FETCH_S) for _ in range(_FETCHED)]
-    for order in (*running, *fetched):
+    running = [kinds.web_server(cloud) for _ in range(_BUSY_RUNNING)]
+    pending = [kinds.repository(cloud, seconds=_CLONE_S) for _ in range(_BUSY_PENDING)]
+    for order in (*running, *pending):
         order.body["labels"], order.hit = kinds.only_on(cloud.server), True
     ordering.have(world, running)
-    ScenarioFaults(world).prepare()  # now, or its checks would use up the seconds in which they are being fetched
-    ordering.place(world, fetched)
+    ScenarioFaults(world).prepare()  # done now, because the clones would finish while its checks run
+    ordering.place(world, pending)
 
 
 def look_at_silent(world: World) -> tuple[str, list[str]]:
-    """The status of this server, and those of its workloads that were never shown as unknown."""
+    """Return the current server's status, and the ids of its workloads that never had the status Unknown."""
     cloud = cloud_of(world)
-    status, own = (
-        cloud.servers()[cloud.server]["status"],
-        [one.id for one in cloud.orders if one.server == cloud.server],
-    )
-    return status, [
-        name for name in own if all(one["status"] != "Unknown" for one in cloud.records.history(WORKLOADS + name))
-    ]
+    status = cloud.servers()[cloud.server]["status"]
+    never_unknown = []
+    for order in cloud.orders:
+        if order.server == cloud.server:
+            history = cloud.records.history(WORKLOADS + order.id)
+            if all(record["status"] != "Unknown" for record in history):
+                never_unknown.append(order.id)
+    return status, never_unknown
 
 
 def demand_inactive(world: World, limit: float) -> None:
-    """Raises Broken unless this server is shown as inactive in time, and its workloads as unknown."""
+    """Raise Broken unless the current server is shown as Inactive in time, and its workloads as Unknown."""
 
     def complaints() -> list[str]:
-        status, known = look_at_silent(world)
-        return [f"{name} is not shown as unknown" for name in known] if status == "Inactive" else [f"it is {status}"]
+        status, never_unknown = look_at_silent(world)
+        if status != "Inactive":
+            return [f"the server's status is still {status}"]
+        return [f"the workload {name} was never shown as Unknown" for name in never_unknown]
 
-    _SILENT.within(world, limit, complaints)
+    _INACTIVE.within(world, limit, complaints)
 
 
-def unmoved(seen: Sight) -> list[str]:
-    """Why a workload of a lost server is not as promised. What that server still runs, nobody can stop."""
-    lost, record = seen.order.server, seen.record or {}
-    if seen.order.body.get("labels") == kinds.only_on(lost):
-        waits = (
-            record.get("status") == "Unknown" and record.get("nodeId") == lost and "no other" in record["statusReason"]
-        )
-        return [] if waits else [f"what fits only the lost server does not say that it waits ({seen.order.id})"]
-    if record.get("nodeId") == lost:
-        return [f"it stays on the lost server ({seen.order.id})"]
-    return sights.against(replace(seen, containers=[one for one in seen.containers if one.server != lost]), RUNNING)
+def unmoved(state: Sight) -> list[str]:
+    """Return the problems of a lost server's workload, which must run elsewhere or, if pinned, be shown as waiting.
+
+    Containers on the lost server are ignored, because the platform cannot stop them.
+    """
+    lost_server = state.order.server
+    record = state.record or {}
+    still_assigned = record.get("nodeId") == lost_server
+    if state.order.body.get("labels") == kinds.only_on(lost_server):
+        if record.get("status") == "Unknown" and still_assigned and "no other" in record["statusReason"]:
+            return []
+        return [f"a workload that is pinned to the lost server is not shown as waiting ({state.order.id})"]
+    if still_assigned:
+        return [f"the workload is still assigned to the lost server ({state.order.id})"]
+    elsewhere = [container for container in state.containers if container.server != lost_server]
+    return sights.against(replace(state, containers=elsewhere), RUNNING)
 
 
 def look_at_lost(world: World) -> list[Sight]:
-    """The workloads that were placed on this server. Raises Unknown when none of them fits another one."""
+    """Return the state of the workloads first placed on the lost server. Raise Unknown if all are pinned to it."""
     cloud = cloud_of(world)
-    placed = [one for one in cloud.orders if one.server == cloud.server]
-    if all("labels" in one.body for one in placed):
-        raise Unknown(f"{cloud.server} has got no workload that could move")
+    placed = [order for order in cloud.orders if order.server == cloud.server]
+    if all("labels" in order.body for order in placed):
+        raise Unknown(f"{cloud.server} has no workload that could move to another server")
     return sights.read(cloud, placed)
 
 
 def demand_moved(world: World, limit: float) -> None:
-    """Raises Broken unless each of them runs and answers elsewhere in time, or says why it cannot."""
-    _MOVED.within(world, limit, lambda: (text for one in look_at_lost(world) for text in unmoved(one)))
+    """Raise Broken unless each workload of the lost server runs elsewhere in time, or shows why it cannot."""
+
+    def complaints() -> Iterator[str]:
+        for state in look_at_lost(world):
+            yield from unmoved(state)
+
+    _MOVED.within(world, limit, complaints)

@@ -1,4 +1,4 @@
-"""The platform under load: how many workloads it starts, and how quickly each page of the gateway answers."""
+"""Load tests: how many workloads the platform starts, and how quickly each route of the gateway responds."""
 
 from __future__ import annotations
 
@@ -20,167 +20,187 @@ from holdfast_examples.persys_cloud.binding.tls_requests import Request
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, sights
 
 _MINUTE_S = 60
-_TOGETHER = 5  # orders that the observer is given at once, each with its moment
-_AHEAD_S = 1.0  # seconds in which the first of them reaches the observer
-_RATE, _LONGEST_S = 5.0, 12.0  # requests a second to each page; seconds for one, so that a late answer is seen as such
-# Pages asked for on a new connection each time. With all of them, the handshakes alone take a slow core.
-_ON_NEW = ("status", "order", "sign-in")
+_BATCH_SIZE = 5  # scheduled orders that are passed to the observer at once
+_LEAD_TIME_S = 1.0  # time for the first batch to reach the observer
+_RATE_PER_ROUTE = 5.0  # requests per second
+_TIMEOUT_S = 12.0  # above the limit, so that a late response is measured as late
+# Only these routes get a new connection for each request. For all routes, the handshakes would saturate a slow core.
+_NEW_CONNECTION_ROUTES = ("status", "order", "sign-in")
 _UNDER_LOAD = "under load"
 
 
 @dataclass(frozen=True, slots=True)
 class Stream:
-    """All orders that were sent, accepted or not, and when the first one was, on the cluster's wall clock."""
+    """All orders of a load test, accepted or not, and the Unix time on the cluster at which it began."""
 
     orders: Sequence[Order]
     begun: float
-    ran: set[str] = field(default_factory=set)  # those that were seen to run, and have been removed since
+    ran: set[str] = field(default_factory=set)  # ids of the workloads that were seen running and then removed
 
 
-def order_steadily(world: World, each_minute: int, seconds: float) -> Stream:
-    """Of every kind in turn, each at its planned time."""
+def order_steadily(world: World, per_minute: int, seconds: float) -> Stream:
+    """Order workloads at a fixed rate, cycling through all kinds, and report the response times."""
     cloud = cloud_of(world)
-    number = round(each_minute * seconds / _MINUTE_S)
-    orders, begun = [kind(cloud) for kind in islice(cycle(kinds.EVERY_KIND), number)], cloud.now()
-    stream, start = Stream(orders, begun), cloud.now() + _AHEAD_S
+    count = round(per_minute * seconds / _MINUTE_S)
+    orders, started_at = [kind(cloud) for kind in islice(cycle(kinds.EVERY_KIND), count)], cloud.now()
+    stream, first_send_at = Stream(orders, started_at), cloud.now() + _LEAD_TIME_S
     planned = [
-        replace(cloud.gateway.to("POST", ORDER, one.body), at=start + place * _MINUTE_S / each_minute)
-        for place, one in enumerate(orders)
+        replace(cloud.gateway.to("POST", ORDER, order.body), at=first_send_at + index * _MINUTE_S / per_minute)
+        for index, order in enumerate(orders)
     ]
-    for place in range(0, len(orders), _TOGETHER):
-        ordering.send(cloud, orders[place : place + _TOGETHER], planned[place : place + _TOGETHER])
-        _make_room(cloud, stream)
+    for index in range(0, len(orders), _BATCH_SIZE):
+        ordering.send(cloud, orders[index : index + _BATCH_SIZE], planned[index : index + _BATCH_SIZE])
+        _remove_started_workloads(cloud, stream)
     count_from_now(world)
-    lengths = (one.answers[0].seconds if one in cloud.orders else None for one in orders)
-    figures.report_durations("orders of every kind", _UNDER_LOAD, cloud.now() - begun, lengths)
+    durations = (order.answers[0].seconds if order in cloud.orders else None for order in orders)
+    figures.report_durations("orders of every kind", _UNDER_LOAD, cloud.now() - started_at, durations)
     return stream
 
 
-def _make_room(cloud: Cloud, stream: Stream) -> None:
-    """What runs is counted and removed. All at once in the end, that would hold up the scenarios beside this one."""
+def _remove_started_workloads(cloud: Cloud, stream: Stream) -> None:
+    """Record which workloads of the load test are running, and remove them.
+
+    Removing them all at the end would delay the scenarios that run in parallel.
+    """
     with contextlib.suppress(Unknown):  # then they are counted later
-        sent = [one for one in cloud.orders if one.id not in stream.ran]
-        running = [seen.order.id for seen in sights.read(cloud, sent) if not sights.against(seen, RUNNING)]
+        sent = [order for order in cloud.orders if order.id not in stream.ran]
+        running = [state.order.id for state in sights.read(cloud, sent) if not sights.against(state, RUNNING)]
         stream.ran.update(running)
         cloud.ask_all([cloud.gateway.to("DELETE", f"/workloads/{name}") for name in running])
 
 
 @dataclass(frozen=True, slots=True)
 class Started:
-    """Kind -> for each order of it why it does not run, empty when it does; and the minutes since the first one."""
+    """The results of a load test's orders by workload kind, and the minutes since the test began.
+
+    Each result says why the workload is not running, or is empty if it has started.
+    """
 
     kinds: Mapping[str, Sequence[str]]
     minutes: float
 
     @property
     def each_minute(self) -> float:
-        """How many workloads were started in a minute."""
-        return sum(not why for orders in self.kinds.values() for why in orders) / self.minutes
+        """The average number of workloads started per minute."""
+        return sum(results.count("") for results in self.kinds.values()) / self.minutes
 
     def too_few(self, percent: float) -> Iterator[str]:
-        """Each kind of which no more than this share runs."""
+        """Yield a problem for each kind of workload of which at most `percent` percent have started."""
         for kind, orders in self.kinds.items():
-            wrong = [why for why in orders if why]
-            if (len(orders) - len(wrong)) * 100 <= percent * len(orders):
-                yield f"{len(wrong)} of {len(orders)} orders of the kind {kind} do not run, such as: {wrong[0]}"
+            problems = [problem for problem in orders if problem]
+            if (len(orders) - len(problems)) * 100 <= percent * len(orders):
+                yield f"{len(problems)} of {len(orders)} {kind} workloads are not running, for example: {problems[0]}"
 
 
 def look_at_started(world: World) -> Started:
-    """Of the stream of orders."""
-    cloud, stream, found = cloud_of(world), world.things.get(Stream), dict[str, list[str]]()
-    for seen in sights.read(cloud, stream.orders):
-        why = sights.against(seen, RUNNING) if seen.order in cloud.orders else [f"refused: {seen.order.answers[0]}"]
-        found.setdefault(seen.order.body["type"], []).append("" if seen.order.id in stream.ran else "; ".join(why))
-    return Started(found, (cloud.now() - stream.begun) / _MINUTE_S)
+    """Return which workloads of the load test have started, and why the others have not."""
+    cloud = cloud_of(world)
+    stream = world.things.get(Stream)
+    results: dict[str, list[str]] = {}
+    for state in sights.read(cloud, stream.orders):
+        order = state.order
+        problems = sights.against(state, RUNNING) if order in cloud.orders else [f"rejected: {order.answers[0]}"]
+        result = "" if order.id in stream.ran else "; ".join(problems)
+        results.setdefault(order.body["type"], []).append(result)
+    return Started(results, (cloud.now() - stream.begun) / _MINUTE_S)
 
 
 def demand_share_running(world: World, percent: float, limit: float) -> None:
-    """Raises Broken unless more than this share of each kind runs, `limit` seconds after the last order."""
+    """Raise Broken unless over `percent` percent of each workload kind run within `limit` seconds of the
+    last order.
+    """
     check = Check(f"more than {percent:g} % of each kind running", "Too many orders are not carried out")
     check.within(world, limit, lambda: look_at_started(world).too_few(percent))
 
 
-def demand_throughput(world: World, least: int) -> None:
-    """Raises Broken unless more than so many workloads a minute have come to run."""
-    seen = look_at_started(world)
-    rows = [(kind, len(orders), sum(not why for why in orders)) for kind, orders in seen.kinds.items()]
-    attach_table(f"{seen.each_minute:.1f} workloads a minute", ["kind", "ordered", "running"], rows)
-    check = Check(f"more than {least} a minute", "The platform starts too few workloads")
-    check.now([] if seen.each_minute > least else [f"{seen.each_minute:.1f} a minute"])
+def demand_throughput(world: World, threshold: int) -> None:
+    """Raise Broken unless the load test started more than `threshold` workloads per minute."""
+    started = look_at_started(world)
+    rows = [(kind, len(results), results.count("")) for kind, results in started.kinds.items()]
+    rate = f"{started.each_minute:.1f} workloads a minute"
+    attach_table(rate, ["kind", "ordered", "running"], rows)
+    check = Check(f"more than {threshold} workloads a minute", "The platform starts too few workloads")
+    check.now([] if started.each_minute > threshold else [f"the platform started {rate}"])
 
 
 @dataclass(frozen=True, slots=True)
 class Pages:
-    """Page -> its requests; each counts from the moment at which it was planned."""
+    """The requests of a load test, by route. Response times are measured from when each request was scheduled."""
 
     attempts: Mapping[str, Sequence[Attempt]]
 
     def too_slow(self, percent: float, limit: float) -> Iterator[str]:
-        """Each page of which a smaller share was answered well in time, with the number of its slowest request."""
+        """Yield a problem for each route where under `percent` percent of requests succeeded within `limit`
+        seconds.
+        """
         for page, attempts in self.attempts.items():
             if not attempts:
-                raise Unknown(f"nobody has asked for the page {page}")
-            bad = [one for one in attempts if not one.ok or one.end - one.planned > limit]
+                raise Unknown(f"no request was sent to the route {page}")
+            bad = [attempt for attempt in attempts if not attempt.ok or attempt.end - attempt.planned > limit]
             if (len(attempts) - len(bad)) * 100 < percent * len(attempts):
-                worst = max(bad, key=lambda one: one.end - one.planned)
-                took = f"request {page}-{worst.seq:08d} took {worst.end - worst.planned:.1f} s {worst.error}".strip()
-                yield f"{len(bad)} of {len(attempts)} answers failed or took longer than {limit:g} s: {took}"
+                worst = max(bad, key=lambda attempt: attempt.end - attempt.planned)
+                example = f"request {page}-{worst.seq:08d} took {worst.end - worst.planned:.1f} s {worst.error}".strip()
+                yield f"{len(bad)} of {len(attempts)} requests failed or took longer than {limit:g} s: {example}"
 
 
-def _every_page(world: World, cloud: Cloud) -> Mapping[str, tuple[Request, int]]:
-    """A request for each page of the gateway that changes nothing, and the status of its answer."""
-    ordering.have(world, [order := Order(kinds.plain(cloud))])
-    way, own = cloud.gateway, f"/workloads/{order.id}"
+def _prepare_route_requests(world: World, cloud: Cloud) -> Mapping[str, tuple[Request, int]]:
+    """Start a workload, and return a repeatable request and its expected status for each route of the gateway."""
+    order = Order(kinds.plain(cloud))
+    ordering.have(world, [order])
+    gateway, workload_path = cloud.gateway, f"/workloads/{order.id}"
     pages = {
-        "status": way.to("GET", "/health"),
-        "order": way.to("POST", ORDER, order.body),
-        "workloads": way.to("GET", "/workloads"),
-        "workload": way.to("GET", own),
-        "servers": way.to("GET", "/nodes"),
+        "status": gateway.to("GET", "/health"),
+        "order": gateway.to("POST", ORDER, order.body),
+        "workloads": gateway.to("GET", "/workloads"),
+        "workload": gateway.to("GET", workload_path),
+        "servers": gateway.to("GET", "/nodes"),
     }
     if cloud.own.output:
-        pages["output"] = way.to("GET", f"{own}/logs")
+        pages["output"] = gateway.to("GET", f"{workload_path}/logs")
     if cloud.own.stop_and_start:
-        pages["start"] = way.to("PUT", f"{own}/desired-state", {"desiredState": RUNNING})
+        pages["start"] = gateway.to("PUT", f"{workload_path}/desired-state", {"desiredState": RUNNING})
     if cloud.own.repair_statistics:
-        pages["statistics"] = way.to("GET", "/reconciliation/stats")
+        pages["statistics"] = gateway.to("GET", "/reconciliation/stats")
     if cloud.own.github_standin:
-        signed_in = {"Authorization": f"Bearer {github.sign_in(cloud).token}"}
+        auth_headers = {"Authorization": f"Bearer {github.sign_in(cloud).token}"}
         pages["sign-in"] = cloud.plain(GATEWAY).to("GET", "/auth/login")
-        pages["repositories"] = way.to("GET", github.REPOSITORIES, headers=signed_in)
-    if not cloud.own.workload_routes:
-        return {name: (one, 200) for name, one in pages.items() if name != "workload"}
-    return {name: (one, 200) for name, one in pages.items()} | {"removal": (way.to("DELETE", f"{own}-x"), 404)}
+        pages["repositories"] = gateway.to("GET", github.REPOSITORIES, headers=auth_headers)
+    routes = {name: (request, 200) for name, request in pages.items()}
+    if cloud.own.workload_routes:
+        routes["removal"] = (gateway.to("DELETE", f"{workload_path}-x"), 404)
+    else:
+        del routes["workload"]
+    return routes
 
 
-def ask_every_page(world: World, number: int) -> Pages:
-    """At least so many requests, as many to each page, each at its planned time."""
+def ask_every_page(world: World, count: int) -> Pages:
+    """Send at least `count` requests at a fixed rate, spread evenly over the gateway's routes."""
     cloud = cloud_of(world)
     probes = [
         HttpProbe(
             name,
-            _RATE,
-            [one.way.base + one.call.path],
-            one.call.headers,
-            one.call.method,
-            one.call.body,
+            _RATE_PER_ROUTE,
+            [request.way.base + request.call.path],
+            request.call.headers,
+            request.call.method,
+            request.call.body,
             (status,),
-            within=_LONGEST_S,
-            tls=one.way.tls,
-            keep_alive=name not in _ON_NEW,
+            within=_TIMEOUT_S,
+            tls=request.way.tls,
+            keep_alive=name not in _NEW_CONNECTION_ROUTES,
         )
-        for name, (one, status) in _every_page(world, cloud).items()
+        for name, (request, status) in _prepare_route_requests(world, cloud).items()
     ]
-    seconds = ceil(number / len(probes) + 1) / _RATE  # one more for each page: the last one may come too late
+    seconds = ceil(count / len(probes) + 1) / _RATE_PER_ROUTE  # one more for each page: the last one may come too late
     journal = cloud.observer.start(ProbePlan(probes, seconds)).wait_end(seconds + world.suite.limits.journal)
-    if journal.interrupted or len(journal.attempts()) < number:
-        raise Unknown(f"only {len(journal.attempts())} of {number} requests were made")
+    if journal.interrupted or len(journal.attempts()) < count:
+        raise Unknown(f"only {len(journal.attempts())} of {count} requests were made")
     for probe in probes:
         figures.report_attempts(f"page {probe.name}", _UNDER_LOAD, journal.attempts(probe.name))
     return Pages({probe.name: journal.attempts(probe.name) for probe in probes})
 
 
 def demand_quick(world: World, percent: float, limit: float) -> None:
-    """Raises Broken unless this share of the requests to each page was answered well in time."""
-    check = Check(f"{percent:g} % of each page within {limit:g} s", "The gateway answers too slowly")
+    """Raise Broken unless `percent` percent of each route's requests succeeded within `limit` seconds."""
+    check = Check(f"{percent:g} % of each route's responses within {limit:g} s", "The gateway responds too slowly")
     check.now(world.things.get(Pages).too_slow(percent, limit))

@@ -1,4 +1,4 @@
-"""What customers and intruders have done, as the logs of all parts must tell it."""
+"""Generates valid and forged requests, and checks how they appear in the components' logs."""
 
 from __future__ import annotations
 
@@ -25,23 +25,23 @@ _FORMAT = LogFormat(
     fields=("ts", "level", "service", "pod", "version", "event", "msg"),
     levels=frozenset({"DEBUG", "INFO", "WARNING", "ERROR"}),
     further_fields=lambda _, event: ("method", "path", "status", "request_id") if event == "request" else (),
-    other_lines={AGENT: re.compile(r'time="|Trying to pull')},  # of the engine beside it
+    other_lines={AGENT: re.compile(r'time="|Trying to pull')},  # from the container engine in the same pod
 )
-# What is told of an order that was repaired, in this order.
-_COURSE = (
+# The log events of a repaired order, in the expected sequence.
+_EXPECTED_EVENTS = (
     (SCHEDULER, "placed"),
     (SCHEDULER, "handover"),
     (AGENT, "task_started"),
     (AGENT, "task_finished"),
     (SCHEDULER, "repair"),
 )
-_CLOCKS_S = 0.05  # by which the clocks of two machines may differ
-_UNUSABLE = "a number with spaces, and $igns"
-_IN_ORDER = Check("each step after the one before, and no error", "The logs do not tell what has happened to an order")
+_CLOCK_SKEW_S = 0.05  # tolerated between two nodes
+_INVALID_REQUEST_ID = "a number with spaces, and $igns"
+_IN_ORDER = Check("every event logged in sequence, and no error", "The logs do not show what happened to an order")
 
 
 def order_three_ways(world: World) -> ExpectedLogs:
-    """One order is accepted, one is refused, and one is lost on its server and repaired."""
+    """Cause one accepted, one rejected and one repaired order, and return what the logs must show for each."""
     demand_open(world.installation.profile, "cloud_telemetry")
     cloud = cloud_of(world)
     accepted, repaired = kinds.web_server(cloud), kinds.web_server(cloud)
@@ -49,9 +49,9 @@ def order_three_ways(world: World) -> ExpectedLogs:
     refused = cloud.ask(cloud.gateway.to("POST", ORDER, kinds.plain(cloud, image=None)))
     mishaps.happen(world, "deleted")
     sights.await_goals(world, [repaired])
-    done = {SCHEDULER: frozenset({"order_accepted"}), AGENT: frozenset({"task_finished"})}
+    accepted_events = {SCHEDULER: frozenset({"order_accepted"}), AGENT: frozenset({"task_finished"})}
     requests = {
-        "an accepted order": LoggedRequest(accepted.answers[0].sent_id, PROGRAMS, done),
+        "an accepted order": LoggedRequest(accepted.answers[0].sent_id, PROGRAMS, accepted_events),
         "a refused order": LoggedRequest(
             refused.sent_id, (GATEWAY, SCHEDULER), {SCHEDULER: frozenset({"order_refused"})}
         ),
@@ -62,58 +62,68 @@ def order_three_ways(world: World) -> ExpectedLogs:
 
 @dataclass(frozen=True, slots=True)
 class Trail:
-    """Part -> its lines since the scenario began, and the number of the order that was repaired."""
+    """Each component's log lines from this scenario, and the request ID of the repaired order."""
 
     lines: Mapping[str, Sequence[Record]]
     number: str
 
     def complaints(self) -> Iterator[str]:
-        """Which step is missing or too early, and every error."""
-        last = 0.0
-        for part, event in _COURSE:
-            found = [one for one in self.lines[part] if (one.get("request_id"), one["event"]) == (self.number, event)]
-            if not found:
-                yield f"the {part} does not tell {event} under the number of the order"
-            elif (moment := moment_of(found[0]["ts"])) < last - _CLOCKS_S:
-                yield f"{event} is told before what leads to it"
+        """Yield a problem for each log event of the order that is missing or out of sequence, and for each error."""
+        previous_at = 0.0
+        for part, event in _EXPECTED_EVENTS:
+            matching = [
+                line for line in self.lines[part] if (line.get("request_id"), line["event"]) == (self.number, event)
+            ]
+            if not matching:
+                yield f"the {part} did not log the event {event} with the order's request ID"
+                continue
+            logged_at = moment_of(matching[0]["ts"])
+            if logged_at < previous_at - _CLOCK_SKEW_S:
+                yield f"the event {event} was logged before the event that should precede it"
             else:
-                last = moment
+                previous_at = logged_at
         for part, lines in self.lines.items():
-            yield from (f"the {part} has logged an error: {one['msg']}" for one in lines if one["level"] == "ERROR")
+            for line in lines:
+                if line["level"] == "ERROR":
+                    yield f"the {part} has logged an error: {line['msg']}"
 
 
 def look(world: World) -> Trail:
-    """Of the workload that the scenario speaks of."""
+    """Read the logs of the gateways, schedulers and agents, to trace the current order through them."""
     cloud = cloud_of(world)
     return Trail({part: cloud.lines(part) for part in PROGRAMS}, cloud.it.answers[0].sent_id)
 
 
 def demand_in_order(world: World, limit: float) -> None:
-    """Raises Broken unless the logs tell the whole course of the order, `limit` seconds from now."""
+    """Raise Broken unless the logs show every stage of the order in sequence, within `limit` seconds from now."""
     count_from_now(world)
     _IN_ORDER.within(world, limit, lambda: look(world).complaints())
 
 
 def ask_with_unusable_number(world: World) -> RequestBatch:
-    """For the list of workloads."""
+    """Request the list of workloads with a malformed request ID."""
     demand_open(world.installation.profile, "cloud_telemetry")
     cloud = cloud_of(world)
-    numbers = dict.fromkeys(("X-Request-ID", "X-Correlation-ID"), _UNUSABLE)
-    return RequestBatch(
-        "A request with an unusable number", [cloud.ask(cloud.gateway.to("GET", "/workloads", headers=numbers))]
-    )
+    headers = dict.fromkeys(("X-Request-ID", "X-Correlation-ID"), _INVALID_REQUEST_ID)
+    response = cloud.ask(cloud.gateway.to("GET", "/workloads", headers=headers))
+    return RequestBatch("A request with an invalid request ID", [response])
 
 
 def use_every_secret(world: World) -> ExpectedLogs:
-    """A customer's secret reaches a container, a person signs in, and somebody is refused in each way."""
+    """Make the platform handle every kind of secret, and return the secrets that must not appear in its logs.
+
+    This orders a workload with a secret variable, signs in, and sends forged tokens, certificates and signatures.
+    """
     cloud = cloud_of(world)
-    ordering.have(world, [order := kinds.with_every_setting(cloud)])
-    used = {order.body["envVars"]["API_KEY"]: "secret of a customer"}
+    order = kinds.with_every_setting(cloud)
+    ordering.have(world, [order])
+    secrets = {order.body["envVars"]["API_KEY"]: "customer's secret"}
     if cloud.own.github_standin:
-        used[github.sign_in(cloud).token] = "token"
+        secrets[github.sign_in(cloud).token] = "token"
         github.ask_with(world, "a forged sign-in")
     certificates.PRETENCES["orders at the gateway"](world, "an expired certificate")
     certificates.PRETENCES["orders directly at a scheduler"](world, certificates.OF_A_CUSTOMER)
-    for send in signatures.FORGED.values() if cloud.own.signed_messages else ():
-        send(world, [{"mistake": "no signature"}, {"mistake": "a wrong key"}])
-    return ExpectedLogs(_FORMAT, {}, "", used | dict(github.secrets_of(cloud)))
+    if cloud.own.signed_messages:
+        for send in signatures.FORGED.values():
+            send(world, [{"mistake": "no signature"}, {"mistake": "a wrong key"}])
+    return ExpectedLogs(_FORMAT, {}, "", secrets | dict(github.secrets_of(cloud)))

@@ -1,1 +1,1 @@
-"""What customers order, and what becomes of it."""
+"""Orders workloads, and checks their status, settings, output and repair."""

@@ -1,4 +1,4 @@
-"""Workloads to which nothing was done on purpose, and containers of others: nothing may happen to them."""
+"""Checks that the platform leaves alone the workloads that need no repair, and containers that it does not manage."""
 
 from __future__ import annotations
 
@@ -13,21 +13,24 @@ from holdfast_examples.persys_cloud.binding.engines import Container, Event
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, sights
 
-_ALONE = Check(
-    "each in the same container, started once, never repaired", "A workload that needs no repair was touched"
+_UNTOUCHED = Check(
+    "each workload in its original container, started once and never repaired",
+    "A workload that needed no repair was disturbed",
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Foreign:
-    """A container that somebody else has started on a server."""
+    """A container that was started directly on a server, and that the platform does not manage."""
 
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Bystanders:
-    """They and their witnesses at one look; `records` is None while the database is away on purpose."""
+    """The state of the workloads that must stay undisturbed. `records` is None while a fault keeps the
+    database down.
+    """
 
     orders: Sequence[Order]
     containers: Sequence[Container]
@@ -37,28 +40,34 @@ class Bystanders:
     foreign: str = ""
 
     def complaints(self) -> Iterator[str]:
-        """Who was touched, and how."""
-        if self.foreign and not any(one.name == self.foreign and one.running for one in self.containers):
-            yield f"the container of somebody else was stopped or removed ({self.foreign})"
+        """Yield a problem for each workload or unmanaged container that has been disturbed."""
+        if self.foreign and not any(
+            container.name == self.foreign and container.running for container in self.containers
+        ):
+            yield f"a container that the platform does not manage was stopped or removed ({self.foreign})"
         for order in self.orders:
-            yield from (f"{text} ({order.id})" for text in self._of(order))
+            yield from (f"{problem} ({order.id})" for problem in self._find_disturbances(order))
 
-    def _of(self, order: Order) -> Iterator[str]:
-        own = [one for one in self.containers if one.workload == order.id]
-        starts = sum((one.workload, one.action) == (order.id, "start") for one in self.events)
+    def _find_disturbances(self, order: Order) -> Iterator[str]:
+        """Yield the signs that a workload was restarted, moved or repaired, or no longer responds."""
+        containers = [container for container in self.containers if container.workload == order.id]
+        starts = sum((event.workload, event.action) == (order.id, "start") for event in self.events)
         if starts > order.services:
             yield "a healthy workload was started again" if order.goal == RUNNING else sights.STARTED_AGAIN
-        if [(one.server, one.running) for one in own] != [(order.server, order.goal == RUNNING)] * order.services:
-            yield f"it is no longer {order.goal} on {order.server} alone"
+        actual = [(container.server, container.running) for container in containers]
+        expected = [(order.server, order.goal == RUNNING)] * order.services
+        if actual != expected:
+            yield f"the workload's containers have changed; it should be {order.goal}, and only on {order.server}"
         yield from self.wrong_pages.get(order.id, ())
         if self.records is not None:
             record = self.records.get(order.id, {"repairCount": "unknown"})
             if record.get("repairCount") or record.get("lastActionSuccess") is False:
-                yield f"its record tells of a repair ({record.get('lastAction') or 'failed'})"
+                action = record.get("lastAction") or "failed"
+                yield f"the workload's record shows a repair ({action})"
 
 
 def gather(world: World) -> None:
-    """A healthy, a stopped and a finished workload on this server."""
+    """Create a running, a stopped and a finished workload on the scenario's current server."""
     cloud = cloud_of(world)
     healthy, stopped, finished = kinds.web_server(cloud), kinds.web_server(cloud), kinds.job(cloud)
     for order in (healthy, stopped, finished):
@@ -69,18 +78,21 @@ def gather(world: World) -> None:
 
 
 def start_foreign(world: World) -> None:
-    """A container of somebody else on this server, whose name begins like that of the first workload."""
+    """Start an unmanaged container on the current server, with a name that begins with the current workload's id."""
     cloud = cloud_of(world)
-    world.things.put(foreign := Foreign(f"{cloud.it.id}-backup"))
+    foreign = Foreign(f"{cloud.it.id}-backup")
+    world.things.put(foreign)
     cloud.engines.run_foreign(cloud.server, foreign.name)
 
 
 def look(world: World) -> Bystanders:
-    """Everything but what was hit or removed. Raises Unknown when that is nothing."""
+    """Read the state of the workloads that the scenario has not disrupted or removed. Raise Unknown if
+    there are none.
+    """
     cloud, foreign = cloud_of(world), world.things.find(Foreign)
-    orders = [one for one in cloud.orders if not (one.hit or one.goal == GONE)]
+    orders = [order for order in cloud.orders if not (order.hit or order.goal == GONE)]
     if not orders:
-        raise Unknown("there is no other workload")
+        raise Unknown("there is no other workload to check: the scenario has disrupted or removed them all")
     records = None
     with contextlib.suppress(Unknown) if ScenarioFaults(world).is_ongoing() else contextlib.nullcontext():
         records = cloud.records.read(WORKLOADS + cloud.prefix)
@@ -89,11 +101,11 @@ def look(world: World) -> Bystanders:
         cloud.engines.containers(cloud.prefix),
         cloud.engines.events(cloud.started),
         records,
-        sights.wrong_pages(cloud, [(one, one.server) for one in orders if one.goal == RUNNING]),
+        sights.wrong_pages(cloud, [(order, order.server) for order in orders if order.goal == RUNNING]),
         foreign.name if foreign else "",
     )
 
 
 def demand_left_alone(world: World, span: float) -> None:
-    """Raises Broken when one of them has been touched so far, or is within so many seconds."""
-    _ALONE.during(span, lambda: look(world).complaints())
+    """Raise Broken if a workload that needs no repair has been disturbed, or is within the next `span` seconds."""
+    _UNTOUCHED.during(span, lambda: look(world).complaints())

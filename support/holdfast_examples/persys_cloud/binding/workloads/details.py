@@ -1,4 +1,4 @@
-"""A workload's settings in the order, in the record, at the engine, and as the container itself tells them."""
+"""Compares a workload's ordered settings with its record, the container engine, and the container's environment."""
 
 from __future__ import annotations
 
@@ -15,101 +15,109 @@ from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 from holdfast_examples.persys_cloud.binding.workloads.kinds import VARIABLES, VOLUME
 from holdfast_examples.persys_cloud.binding.workloads.ordering import container_of
 
-_GIVEN = {"PATH", "HOME", "HOSTNAME", "TERM", "container"}  # variables that an engine gives every container
+_DEFAULT_VARIABLES = {"PATH", "HOME", "HOSTNAME", "TERM", "container"}  # the engine sets these in every container
 _MEGABYTE, _NANO = 2**20, 10**9
-_SAME = Check(
-    "the same in order, record and container, and nothing beside", "A workload does not have the ordered settings"
+_AS_ORDERED = Check(
+    "exactly the ordered settings in the record and the container", "A workload does not have the ordered settings"
 )
-_KEPT = Check("what was written before", "The volume of a workload has lost its content")
+_VOLUME_KEPT = Check("the content that was written earlier", "The volume of a workload has lost its content")
 
 
 @dataclass(frozen=True, slots=True)
 class Details:
-    """What the witnesses say of one workload."""
+    """A workload's settings according to the order, the database, the container engine and the container itself."""
 
     ordered: Record = field(repr=False)
     record: Record = field(repr=False)
     engine: Any = field(repr=False)
-    variables: Mapping[str, str] = field(repr=False)  # as the container tells them
+    variables: Mapping[str, str] = field(repr=False)  # as read inside the container
     server_labels: Mapping[str, str]
 
     def complaints(self) -> Iterator[str]:
-        """Each setting that differs; values of variables are never told."""
+        """Yield a problem for each setting that differs from the order. Values of variables are never included."""
         ordered, host, config = self.ordered, self.engine["HostConfig"], self.engine["Config"]
-        yield from (
-            f"the record has another {name}" for name, value in ordered.items() if self.record.get(name) != value
-        )
-        ports = [
-            f"{one['HostPort']}:{port.split('/')[0]}" for port, all_ in host["PortBindings"].items() for one in all_
-        ]
-        mounts = [
-            f"{one.get('Name', '').removeprefix(ordered['id'] + '_')}:{one['Destination']}"
-            for one in self.engine["Mounts"]
-        ]
-        cores = host["NanoCpus"] / _NANO or host["CpuQuota"] / (host["CpuPeriod"] or 1)
-        pairs = {
+        for name, value in ordered.items():
+            if self.record.get(name) != value:
+                yield f"the record's field {name} differs from the order"
+        ports = []
+        for port_and_protocol, bindings in host["PortBindings"].items():
+            container_port = port_and_protocol.split("/")[0]
+            ports += [f"{binding['HostPort']}:{container_port}" for binding in bindings]
+        mounts = []
+        for mount in self.engine["Mounts"]:
+            volume = mount.get("Name", "").removeprefix(ordered["id"] + "_")
+            mounts.append(f"{volume}:{mount['Destination']}")
+        cores = host["NanoCpus"] / _NANO
+        if not cores:
+            cores = host["CpuQuota"] / (host["CpuPeriod"] or 1)
+        capabilities = list(host["CapAdd"] or ())
+        if host["Privileged"]:
+            capabilities.append("all")
+        comparisons = {
             "image": (config["Image"], ordered["image"]),
             "command": (config["Cmd"], ordered["command"]),
             "ports": (ports, ordered["ports"]),
             "volumes": (mounts, ordered["volumes"]),
             "limits": ({"cpu_usage": cores, "memory_usage": host["Memory"] / _MEGABYTE}, ordered["resources"]),
-            "further rights": ([*(host["CapAdd"] or ()), *(["all"] if host["Privileged"] else ())], []),
+            "added capabilities": (capabilities, []),
         }
-        yield from (
-            f"the container has the {name} {format_value(has)}, not {format_value(wanted)}"
-            for name, (has, wanted) in pairs.items()
-            if has != wanted
-        )
-        own = {name: value for name, value in self.variables.items() if name not in _GIVEN}
-        yield from (
-            f"the variable {name} is not as ordered" for name in sorted(dict(own.items() ^ ordered["envVars"].items()))
-        )
+        for name, (actual, expected) in comparisons.items():
+            if actual != expected:
+                yield f"the container has the {name} {format_value(actual)} instead of {format_value(expected)}"
+        variables = {name: value for name, value in self.variables.items() if name not in _DEFAULT_VARIABLES}
+        differing = {name for name, _ in variables.items() ^ ordered["envVars"].items()}
+        for name in sorted(differing):
+            yield f"the variable {name} is not as ordered"
         if host["NetworkMode"] == "host":
-            yield "the container has the network of its server"
+            yield "the container uses the host network"
         if not ordered["labels"].items() <= self.server_labels.items():
-            yield "its server lacks the ordered labels"
+            yield "the workload's server lacks the labels that the order requires"
 
 
 def page_of(cloud: Cloud, order: Order, path: str) -> HttpResponse:
-    """A page of a web server, wherever it runs."""
+    """GET a path from a web server workload, on whichever server it is running."""
     server = container_of(cloud, order).server
     (address,) = (pod.ip for pod in cloud.parts.pods(AGENT) if pod.name == server)
     return cloud.aside(TlsEndpoint(f"http://{address}:{order.pages[0][0]}").to("GET", path))
 
 
 def look(world: World) -> Details:
-    """Of the web server with settings of every kind."""
+    """Read the current workload's settings from the database, the container engine and the container itself."""
     cloud = cloud_of(world)
     order = cloud.it
     container, lines = container_of(cloud, order), page_of(cloud, order, VARIABLES).text.splitlines()
+    variables = {}
+    for line in lines:
+        name, _, value = line.partition("=")
+        variables[name] = value
     return Details(
         order.body,
         cloud.records.read(WORKLOADS + order.id).get(order.id, {}),
         cloud.engines.inspect(container),
-        {name: value for name, _, value in (line.partition("=") for line in lines)},
+        variables,
         cloud.servers()[container.server]["labels"],
     )
 
 
 def demand_as_ordered(world: World) -> None:
-    """Raises Broken when a setting differs anywhere, or the container has one more."""
-    _SAME.now(look(world).complaints())
+    """Raise Broken if the workload's settings differ from its order, or its container has additional ones."""
+    _AS_ORDERED.now(look(world).complaints())
 
 
 def write_into_volume(world: World) -> None:
-    """The web server writes its own id there. Raises Broken when it cannot."""
+    """Make the current web server write its id to its volume. Raise Broken if it cannot be read back."""
     cloud = cloud_of(world)
     page_of(cloud, cloud.it, f"{VOLUME}?{cloud.it.id}")
     demand_volume_kept(world)
 
 
 def read_volume(world: World) -> tuple[str, str]:
-    """What is in the volume, and what was written there."""
+    """Return the actual and the expected content of the test file in the current workload's volume."""
     cloud = cloud_of(world)
     return page_of(cloud, cloud.it, VOLUME).text.strip(), cloud.it.id
 
 
 def demand_volume_kept(world: World) -> None:
-    """Raises Broken unless the web server finds what it has written."""
-    found, written = read_volume(world)
-    _KEPT.now([] if found == written else [f"it holds {found!r}"])
+    """Raise Broken unless the web server's volume still contains what was written to it."""
+    actual, expected = read_volume(world)
+    _VOLUME_KEPT.now([] if actual == expected else [f"the volume contains {actual!r} instead of {expected!r}"])

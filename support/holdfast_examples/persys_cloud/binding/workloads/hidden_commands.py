@@ -1,4 +1,4 @@
-"""Commands hidden in the texts of orders: only the customer's own container may ever run one."""
+"""Checks for command injection: text from an order may only ever be executed in the customer's own container."""
 
 from __future__ import annotations
 
@@ -13,90 +13,104 @@ from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 from holdfast_examples.persys_cloud.binding.settings import AGENT, GITHUB, PROGRAMS
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
-_UNTRIED = ("Scheduled", "Pulling", "ContainerCreating")
-_TRIED = Check("every accepted order tried", "Nothing was broken on purpose, but an order is not carried out")
-_HARMLESS = Check("no file made and no address called", "Text from an order was executed on a server")
+_PENDING_STATUSES = ("Scheduled", "Pulling", "ContainerCreating")
+_PROCESSED = Check("every accepted order processed", "An order was not carried out, although no fault was injected")
+_HARMLESS = Check("no file created and no URL requested", "Text from an order was executed on a server")
 
 
 @dataclass(frozen=True, slots=True)
 class Traces:
-    """What the hidden commands have left, and whether the search finds what such a command leaves."""
+    """The files and requests that injected commands have caused, and whether the search is able to detect them."""
 
     files: Sequence[str]
     calls: Sequence[str]
     search_works: bool
 
     def complaints(self) -> Iterator[str]:
-        """Each trace. Raises Unknown when none would have been found."""
-        yield from (f"text from an order has made a file in {place}" for place in self.files)
-        yield from (f"text from an order has called {path}" for path in self.calls)
+        """Yield a problem for each trace of an injected command. Raise Unknown if the search cannot detect any."""
+        for pod in self.files:
+            yield f"a command injected into an order created a file in {pod}"
+        for path in self.calls:
+            yield f"a command injected into an order requested {path}"
         if not (self.search_works or self.files or self.calls):
-            raise Unknown("the same text leaves no trace in the customer's own container: the search proves nothing")
+            raise Unknown("the search for injected commands proves nothing: it missed a trace that was left on purpose")
 
 
 @dataclass(frozen=True, slots=True)
 class Hidden:
-    """The job that runs the same text in its own container, and then searches there."""
+    """The positive control: a job that runs the injected command in its own container, and searches for its file."""
 
     control: Order
 
 
-def _file(cloud: Cloud) -> str:
+def _canary_file(cloud: Cloud) -> str:
+    """Return the path, as a shell expression, of the file that an injected command would create."""
     return f"${{TMPDIR:-/tmp}}/{cloud.prefix}"
 
 
-def _search(cloud: Cloud) -> str:
-    return f"ls -d {_file(cloud)} /tmp/{cloud.prefix} 2>/dev/null"
+def _search_command(cloud: Cloud) -> str:
+    """Return a shell command that lists the file of an injected command, if it exists."""
+    return f"ls -d {_canary_file(cloud)} /tmp/{cloud.prefix} 2>/dev/null"
 
 
 def send(world: World) -> None:
-    """Every form in every text, and the job beside them; returns when each that was accepted has been tried."""
+    """Send orders with shell commands in their text fields, and a control job. Wait until all have been processed."""
     demand_open(world.installation.profile, "server_files", "repositories", "output")
     cloud = cloud_of(world)
-    touch, call = f"touch${{IFS}}{_file(cloud)}", f"curl${{IFS}}{cloud.own.github}/canary/{cloud.prefix}"
-    forms = [f";{touch};", f"$({touch})", f"`{touch}`", f"\n{touch}\n", f"--upload-pack={touch}", f";{call};"]
-    address = f"{cloud.own.github}/git/test/repo.git"
+    touch, call = f"touch${{IFS}}{_canary_file(cloud)}", f"curl${{IFS}}{cloud.own.github}/canary/{cloud.prefix}"
+    payloads = [f";{touch};", f"$({touch})", f"`{touch}`", f"\n{touch}\n", f"--upload-pack={touch}", f";{call};"]
+    repository_url = f"{cloud.own.github}/git/test/repo.git"
     bodies = [
-        kinds.job(cloud).body | {"command": ["echo", *forms]},
-        kinds.job(cloud).body | {"envVars": {f"TEXT_{number}": form for number, form in enumerate(forms)}},
+        kinds.job(cloud).body | {"command": ["echo", *payloads]},
+        kinds.job(cloud).body | {"envVars": {f"TEXT_{index}": payload for index, payload in enumerate(payloads)}},
     ]
-    for form in forms:
+    for payload in payloads:
         bodies += [
-            kinds.job(cloud).body | {"name": form},
-            kinds.plain(cloud, type=kinds.REPOSITORY, image=None, gitRepo=address, branch=form),
-            kinds.plain(cloud, type=kinds.REPOSITORY, image=None, gitRepo=form if form[0] == "-" else address + form),
-            kinds.plain(cloud, type=kinds.COMPOSE, image=None, composeDir=cloud.own.compose_folder + form),
+            kinds.job(cloud).body | {"name": payload},
+            kinds.plain(cloud, type=kinds.REPOSITORY, image=None, gitRepo=repository_url, branch=payload),
+            kinds.plain(
+                cloud,
+                type=kinds.REPOSITORY,
+                image=None,
+                gitRepo=payload if payload[0] == "-" else repository_url + payload,
+            ),
+            kinds.plain(cloud, type=kinds.COMPOSE, image=None, composeDir=cloud.own.compose_folder + payload),
         ]
     control = kinds.job(cloud)
-    control.body["command"] = ["sh", "-c", f"true{forms[0]}{_search(cloud)}"]
+    control.body["command"] = ["sh", "-c", f"true{payloads[0]}{_search_command(cloud)}"]
     ordering.have(world, [control])
-    ordering.send(cloud, [Order(body) for body in bodies], at_once=1)
+    ordering.send(cloud, [Order(body) for body in bodies], concurrency=1)
     world.things.put(Hidden(control))
 
-    def untried() -> list[str]:
+    def describe_pending_orders() -> list[str]:
         records = cloud.records.read(WORKLOADS + cloud.prefix)
-        return [f"{name} is {one['status']}" for name, one in records.items() if one["status"] in _UNTRIED]
+        return [
+            f"{name} is {record['status']}" for name, record in records.items() if record["status"] in _PENDING_STATUSES
+        ]
 
-    _TRIED.soon(world, untried, len(bodies))  # a second for each
+    _PROCESSED.soon(world, describe_pending_orders, len(bodies))  # a second for each
 
 
 def look(world: World) -> Traces:
-    """In every container of the platform's programs, in the engines, and at the stand-in for GitHub."""
+    """Search for traces of injected commands in the platform's containers and in the GitHub stub's request log."""
     cloud, control = cloud_of(world), world.things.get(Hidden).control
-    places = [
-        (pod.name, cloud.profile.entry(part).container) for part in PROGRAMS for pod in cloud.parts.ready_pods(part)
-    ]
-    places += [(pod.name, cloud.own.engine) for pod in cloud.parts.ready_pods(AGENT)]
-    command = ["sh", "-c", _search(cloud)]
-    files = [
-        pod for pod, inside in places if cloud.cluster.exec(cloud.namespace, pod, command, container=inside).stdout
-    ]
-    cloud.aside(cloud.plain(GITHUB).to("GET", own_call := f"/canary/{cloud.prefix}of-the-suite"))
+    containers = []
+    for part in PROGRAMS:
+        containers += [(pod.name, cloud.profile.entry(part).container) for pod in cloud.parts.ready_pods(part)]
+    containers += [(pod.name, cloud.own.engine) for pod in cloud.parts.ready_pods(AGENT)]
+    command = ["sh", "-c", _search_command(cloud)]
+    pods_with_file = []
+    for pod_name, container in containers:
+        if cloud.cluster.exec(cloud.namespace, pod_name, command, container=container).stdout:
+            pods_with_file.append(pod_name)
+    control_path = f"/canary/{cloud.prefix}of-the-suite"
+    cloud.aside(cloud.plain(GITHUB).to("GET", control_path))
     calls = [path for path in cloud.calls_at_github(cloud.prefix) if path.startswith("/canary/")]
-    found_itself = cloud.prefix in "".join(cloud.shown(f"/workloads/{control.id}/logs", "logs"))
-    return Traces(files, [path for path in calls if path != own_call], found_itself and own_call in calls)
+    control_file_found = cloud.prefix in "".join(cloud.shown(f"/workloads/{control.id}/logs", "logs"))
+    injected_calls = [path for path in calls if path != control_path]
+    return Traces(pods_with_file, injected_calls, control_file_found and control_path in calls)
 
 
 def demand_harmless(world: World) -> None:
-    """Raises Broken when a hidden command has left a trace on the platform."""
+    """Raise Broken if an injected command was executed outside the customer's container."""
     _HARMLESS.now(look(world).complaints())

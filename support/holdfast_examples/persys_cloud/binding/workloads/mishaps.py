@@ -1,4 +1,4 @@
-"""Something happens to a workload on its server, past the platform; the platform is to repair it, and to say so."""
+"""Stops, kills or deletes containers directly in their engine, and checks that the platform repairs and reports it."""
 
 from __future__ import annotations
 
@@ -18,23 +18,29 @@ from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
 from holdfast_examples.persys_cloud.binding.workloads.ordering import container_of
 
-# What can happen, and the repair that it needs.
+# Step text -> (function that disrupts the container, expected repair action).
 MISHAPS: Mapping[str, tuple[Callable[[Engines, Container], None], str]] = {
     "stopped": (Engines.stop, "Restart"),
     "killed": (Engines.kill, "Restart"),
     "deleted": (Engines.delete, "Recreate"),
 }
-_RATE, _PAGE_S, _WATCHED_S = 10.0, 1.0, 120.0  # of the questions to its port: a second, and seconds for one and for all
-_HOLDS_S = 1.0  # for which it must answer without a gap to count as back
-_AGREE_S = 2.0  # by which the platform's durations may differ from the engine's, as promised
-_TWO_CYCLES_S = 4.0  # in which a scheduler that has woken would repair what it believes to be lost
-_ONCE = Check("one repair by the platform, told in record and log", "A workload was not repaired exactly once")
-_COUNTED = Check("the repairs that happened, with their durations", "The repair statistics are not true")
+_PROBE_RATE = 10.0  # requests per second to the workload's port
+_PROBE_TIMEOUT_S = 1.0
+_PROBE_DURATION_S = 120.0
+_STABLE_S = 1.0  # the port counts as recovered after responding for this long without a failure
+_DURATION_TOLERANCE_S = 2.0  # the promised agreement between the platform's and the engine's repair times
+_TWO_CYCLES_S = 4.0  # time in which a resumed scheduler would repair a workload that it wrongly believes is lost
+_REPAIRED_ONCE = Check(
+    "one repair by the platform, shown in the record and the log", "A workload was not repaired exactly once"
+)
+_COUNTED = Check("the actual number and duration of the repairs", "The repair statistics are wrong")
 
 
 @dataclass(frozen=True, slots=True)
 class Mishap:
-    """What was done to one workload; its port is asked all the time, and `at` is on the clock of that run."""
+    """A disrupted workload, its expected repair, and the requests that probe its port. `at` is on the
+    probe's clock.
+    """
 
     order: Order
     repair: str
@@ -42,161 +48,182 @@ class Mishap:
     at: float
 
 
-def happen(world: World, what: str, order: Order | None = None) -> None:
-    """To this workload, or to the one that the scenario speaks of."""
+def happen(world: World, disruption: str, order: Order | None = None) -> None:
+    """Start probing a workload's port, and then disrupt its container. The default is the current workload.
+
+    `disruption` is "stopped", "killed" or "deleted".
+    """
     cloud = cloud_of(world)
-    order, (deed, repair) = order or cloud.it, MISHAPS[what]
+    order, (disrupt, repair) = order or cloud.it, MISHAPS[disruption]
     container = container_of(cloud, order)
     (address,) = (pod.ip for pod in cloud.parts.pods(AGENT) if pod.name == container.server)
-    port, path, words = order.pages[0]
-    probe = HttpProbe("port", _RATE, [f"http://{address}:{port}{path}"], expect_words=words, within=_PAGE_S)
-    run = cloud.observer.start(ProbePlan([probe], _WATCHED_S))
+    port, path, expected_text = order.pages[0]
+    probe = HttpProbe(
+        "port", _PROBE_RATE, [f"http://{address}:{port}{path}"], expect_words=expected_text, within=_PROBE_TIMEOUT_S
+    )
+    run = cloud.observer.start(ProbePlan([probe], _PROBE_DURATION_S))
 
-    def stop() -> None:
+    def stop_probe() -> None:
         run.stop()
 
-    world.clean_ups.add("stop asking its port", stop)
+    world.clean_ups.add("stop probing the workload's port", stop_probe)
     order.hit, mishap = True, Mishap(order, repair, run.attempts, run.mark("lost"))
     count_from_now(world)
-    deed(cloud.engines, container)
+    disrupt(cloud.engines, container)
     world.things.put(mishap, order.id)
     counts.done(world).repairs[repair] += 1
 
 
 def look_at_port(world: World) -> tuple[Sequence[Attempt], float]:
-    """The questions to the port since the loss, and its moment."""
+    """Return the requests to the workload's port since its container was disrupted, and the time of the disruption."""
     mishap = world.things.get(Mishap)
-    return [one for one in mishap.attempts() if one.start >= mishap.at], mishap.at
+    return [attempt for attempt in mishap.attempts() if attempt.start >= mishap.at], mishap.at
 
 
 def demand_port_back(world: World, limit: float) -> None:
-    """Raises Broken unless the port has answered for good in time after the loss, Unknown if it never failed."""
+    """Raise Broken unless the workload's port responds steadily within `limit` seconds of the disruption.
 
-    def silent() -> list[str]:
+    Raise Unknown if no request to it ever failed.
+    """
+
+    def complaints() -> list[str]:
         attempts, _ = look_at_port(world)
-        return [] if figures.stable_for(attempts) >= _HOLDS_S else ["it does not answer yet"]
+        return [] if figures.stable_for(attempts) >= _STABLE_S else ["the port does not respond steadily yet"]
 
     check = Check(
-        f"answers that hold, {limit:g} s after the loss", "The port of a workload did not answer again in time"
+        f"steady responses {limit:g} s after the disruption", "The port of a workload did not respond again in time"
     )
-    check.within(world, limit + 2 * _HOLDS_S, silent)
-    attempts, lost = look_at_port(world)
-    failed, back = [one.start for one in attempts if one.outcome == "fail"], figures.recovered_at(attempts)
-    if not failed:
-        raise Unknown("the port has answered all the time: nobody has seen the loss")
-    back = min(one.start for one in attempts if one.ok and one.start >= back)
-    figures.report_outage("pages of a workload", failed[-1] - failed[0], back - lost, float(limit), len(attempts))
-    check.now([] if back - lost <= limit else [f"it answered again after {back - lost:.1f} s"])
+    check.within(world, limit + 2 * _STABLE_S, complaints)
+    attempts, disrupted_at = look_at_port(world)
+    failures = [attempt.start for attempt in attempts if attempt.outcome == "fail"]
+    stable_since = figures.recovered_at(attempts)
+    if not failures:
+        raise Unknown("no request to the port failed, so there is no evidence that the workload was down")
+    recovered_at = min(attempt.start for attempt in attempts if attempt.ok and attempt.start >= stable_since)
+    downtime_s = recovered_at - disrupted_at
+    figures.report_outage("pages of a workload", failures[-1] - failures[0], downtime_s, float(limit), len(attempts))
+    check.now([] if downtime_s <= limit else [f"the port responded again after {downtime_s:.1f} s"])
 
 
 @dataclass(frozen=True, slots=True)
 class Repaired:
-    """One workload after its loss."""
+    """What the database, the container engine and the log show about the repair of one workload."""
 
     needed: str
     record: Record
     starts: int
     engine_restarts: bool  # whether the engine would have started it again by itself
-    logged_by: Sequence[str]  # the scheduler of each line that tells of a repair
+    logged_by: Sequence[str]  # the scheduler pod of each log line about a repair
 
     def complaints(self) -> Iterator[str]:
-        """Why it was not one repair, and the platform's."""
-        told = tuple(self.record.get(name) for name in ("repairCount", "lastAction", "lastActionSuccess"))
+        """Yield problems unless the workload was repaired exactly once, by the platform rather than the engine."""
+        count = self.record.get("repairCount")
+        action = self.record.get("lastAction")
+        success = self.record.get("lastActionSuccess")
         if len(self.logged_by) != 1:
-            yield f"{len(self.logged_by)} repairs are logged, by {', '.join(sorted(set(self.logged_by))) or 'nobody'}"
-        if told != (1, self.needed, True):
-            yield f"the record tells {told[0]} repairs, the last {told[1]!r} with success {told[2]}"
+            schedulers = ", ".join(sorted(set(self.logged_by))) or "any scheduler"
+            yield f"{len(self.logged_by)} repairs were logged by {schedulers}"
+        if (count, action, success) != (1, self.needed, True):
+            yield (
+                f"the record has repairCount={count}, lastAction={action!r} and lastActionSuccess={success}; "
+                f"expected one successful {self.needed}"
+            )
         if self.starts != 2:  # when it was ordered, and when it was repaired
-            yield f"the engine has started it {self.starts} times"
+            yield f"the engine started the container {self.starts} times instead of twice"
         if self.engine_restarts:
-            yield "the engine's own restart function is on"
+            yield "the container has a restart policy, so the engine may have restarted it instead of the platform"
 
 
 def look_at_repair(world: World) -> Repaired:
-    """Of the last loss."""
+    """Read the record, engine events and log lines about the repair of the most recently disrupted workload."""
     cloud, mishap = cloud_of(world), world.things.get(Mishap)
     name = mishap.order.id
     policy = cloud.engines.inspect(container_of(cloud, mishap.order))["HostConfig"]["RestartPolicy"]["Name"]
     return Repaired(
         mishap.repair,
         cloud.records.read(WORKLOADS + name).get(name, {}),
-        sum((one.workload, one.action) == (name, "start") for one in cloud.engines.events(cloud.started)),
+        sum((event.workload, event.action) == (name, "start") for event in cloud.engines.events(cloud.started)),
         policy not in ("", "no"),
         [str(line["pod"]) for line in cloud.lines(SCHEDULER, event="repair", workload_id=name)],
     )
 
 
 def demand_repaired_once(world: World) -> None:
-    """Raises Broken unless record, log and engine tell of one repair."""
-    _ONCE.soon(world, lambda: look_at_repair(world).complaints())
+    """Wait until the record, the log and the container engine each show exactly one repair, or raise Broken."""
+    _REPAIRED_ONCE.soon(world, lambda: look_at_repair(world).complaints())
 
 
 def demand_no_second_repair(world: World) -> None:
-    """The same when the failure is over, and for some cycles more."""
+    """Wait for the fault to end. Raise Broken if the workload is repaired again within two reconciliation cycles."""
     count_from_the_end(world)
-    _ONCE.during(_TWO_CYCLES_S, lambda: look_at_repair(world).complaints())
+    _REPAIRED_ONCE.during(_TWO_CYCLES_S, lambda: look_at_repair(world).complaints())
 
 
 @dataclass(frozen=True, slots=True)
 class Statistics:
-    """What the platform says of all its repairs so far."""
+    """The platform's cumulative repair statistics."""
 
     actions: Mapping[str, int]
     errors: int
-    seconds: Mapping[str, float]  # that the repairs of each kind took together
+    seconds: Mapping[str, float]  # total duration of the repairs of each kind
 
 
-def _statistics(cloud: Cloud) -> Statistics:
-    stats, figures = cloud.shown("/reconciliation/stats", "stats"), counts.read(cloud, [SCHEDULER])
+def _read_statistics(cloud: Cloud) -> Statistics:
+    """Read the repair counts from the gateway, and the repair durations from the schedulers' metrics."""
+    stats, snapshot = cloud.shown("/reconciliation/stats", "stats"), counts.read(cloud, [SCHEDULER])
     seconds = {
-        kind: figures.total(SCHEDULER, "prow_scheduler_repair_seconds_sum", kind) for _, kind in MISHAPS.values()
+        kind: snapshot.total(SCHEDULER, "prow_scheduler_repair_seconds_sum", kind) for _, kind in MISHAPS.values()
     }
     return Statistics(stats["actions"], stats["reconciliationErrors"], seconds)
 
 
 def happen_in_every_way(world: World) -> None:
-    """Each mishap to another workload of the scenario; the statistics are read before."""
+    """Store the current repair statistics, and then stop, kill and delete the containers of one workload each."""
     cloud = cloud_of(world)
-    world.things.put(_statistics(cloud))
-    for what, order in zip(MISHAPS, cloud.orders, strict=False):
-        happen(world, what, order)
+    world.things.put(_read_statistics(cloud))
+    for disruption, order in zip(MISHAPS, cloud.orders, strict=False):
+        happen(world, disruption, order)
 
 
 @dataclass(frozen=True, slots=True)
 class Counted:
-    """The statistics before and after, and how long the workloads of each kind of repair were down by their engine."""
+    """The repair statistics before and after, and the actual downtimes for each kind of repair, from the engines."""
 
     before: Statistics
     after: Statistics
     down: Mapping[str, Sequence[float]]
 
     def complaints(self) -> Iterator[str]:
-        """Each number that differs."""
+        """Yield a problem for each count or duration in the statistics that differs from the actual repairs."""
         happened = Counter({kind: len(times) for kind, times in self.down.items()})
         for kind in sorted(self.after.actions.keys() | happened.keys()):
-            if (rise := self.after.actions.get(kind, 0) - self.before.actions.get(kind, 0)) != happened[kind]:
-                yield f"{kind} has risen by {rise} instead of {happened[kind]}"
+            increase = self.after.actions.get(kind, 0) - self.before.actions.get(kind, 0)
+            if increase != happened[kind]:
+                yield f"the count of {kind} repairs rose by {increase} instead of {happened[kind]}"
         if errors := self.after.errors - self.before.errors:
-            yield f"{errors} errors are counted"
+            yield f"the statistics show {errors} new reconciliation errors"
         for kind, times in self.down.items():
             stated = (self.after.seconds[kind] - self.before.seconds[kind]) / len(times)
-            if not stated or abs(stated - mean(times)) > _AGREE_S:
-                yield f"{kind} is said to take {stated:.1f} s, and took {mean(times):.1f} s"
+            if not stated or abs(stated - mean(times)) > _DURATION_TOLERANCE_S:
+                yield f"{kind} repairs are reported to take {stated:.1f} s, but took {mean(times):.1f} s on average"
 
 
 def look_at_statistics(world: World) -> Counted:
-    """Of all losses of the scenario. Raises Unknown while one is not repaired."""
-    cloud, down = cloud_of(world), dict[str, list[float]]()
+    """Read the repair statistics and each disrupted workload's downtime. Raise Unknown while one is not repaired."""
+    cloud = cloud_of(world)
+    downtimes: dict[str, list[float]] = {}
     events = cloud.engines.events(cloud.started)
     for mishap in world.things.named(Mishap):
-        own = [one for one in events if one.workload == mishap.order.id]
-        if [one.action for one in own[-2:]] != ["die", "start"]:
-            raise Unknown(f"the engine does not tell that {mishap.order.id} has ended and started again")
-        down.setdefault(mishap.repair, []).append(own[-1].at - own[-2].at)
-    attach_table("Time to repair", ["repair", "took"], [(kind, f"{mean(times):.1f} s") for kind, times in down.items()])
-    return Counted(world.things.get(Statistics), _statistics(cloud), down)
+        history = [event for event in events if event.workload == mishap.order.id]
+        if [event.action for event in history[-2:]] != ["die", "start"]:
+            raise Unknown(f"the engine's events do not show that {mishap.order.id} exited and started again")
+        downtimes.setdefault(mishap.repair, []).append(history[-1].at - history[-2].at)
+    attach_table(
+        "Time to repair", ["repair", "took"], [(kind, f"{mean(times):.1f} s") for kind, times in downtimes.items()]
+    )
+    return Counted(world.things.get(Statistics), _read_statistics(cloud), downtimes)
 
 
 def demand_counted(world: World) -> None:
-    """Raises Broken unless the statistics come to tell exactly these repairs."""
+    """Wait until the repair statistics show exactly the scenario's repairs, or raise Broken."""
     _COUNTED.soon(world, lambda: look_at_statistics(world).complaints())

@@ -1,4 +1,4 @@
-"""What a job has printed, as its customer reads it."""
+"""Checks that customers can read the output of their jobs."""
 
 from __future__ import annotations
 
@@ -10,58 +10,71 @@ from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import Order, cloud_of
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 
-_LARGEST_RECORD, _LONGEST_OUTPUT = 16 * 1024, 256 * 1024  # bytes, as promised
-_WARNING = "warn"  # what every job prints as an error; it may overtake the other lines
-_READ = Check("its own lines in their order, and a small record", "A customer cannot read what a job has printed")
+# The promised limits.
+_MAX_RECORD_BYTES = 16 * 1024
+_MAX_OUTPUT_BYTES = 256 * 1024
+_STDERR_LINE = "warn"  # every job prints this; it may overtake lines on stdout
+_READABLE = Check(
+    "each job's own output in order, and a small database record", "A customer cannot read what a job has printed"
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Output:
-    """The answer about one job, and the bytes of its record."""
+    """The response with a job's output, and the size of the job's database record in bytes."""
 
     order: Order
     answer: HttpResponse
     record_size: int
 
     def complaints(self) -> Iterator[str]:
-        """What is missing, foreign or too much."""
+        """Yield a problem if the output is incomplete, wrong or wrongly truncated, or the record is too large."""
         variables, lines = self.order.body["envVars"], self.answer.json_field("logs")
-        if self.record_size > _LARGEST_RECORD:
-            yield f"the record grows with what a workload prints: it has {self.record_size} bytes"
+        if self.record_size > _MAX_RECORD_BYTES:
+            yield f"the database record grows with the workload's output: it has {self.record_size} bytes"
         if lines is None:
             yield self.answer.describe_error()
             return
         printed = [f"line {number + 1}" for number in range(int(variables["PRINT_LINES"]))]
-        shown, much = [line for line in lines if line != _WARNING], "PRINT_BYTES" in variables
-        if (shown[-len(printed) :] if much else shown) != printed:
-            yield f"{len(shown)} lines are shown that end with {format_value(shown[-1:])}, {len(printed)} were printed"
-        if not much and lines.count(_WARNING) != 1:
-            yield "what it has printed as an error is not shown once"
-        if self.answer.json_field("truncated") is not much:
-            yield "the output is cut and does not say so" if much else "a short output is said to be cut"
-        if sum(map(len, lines)) > _LONGEST_OUTPUT:
-            yield "the output is not cut"
+        stdout = [line for line in lines if line != _STDERR_LINE]
+        is_large = "PRINT_BYTES" in variables
+        compared = stdout[-len(printed) :] if is_large else stdout
+        if compared != printed:
+            yield (
+                f"the output differs from the {len(printed)} lines that the job printed: "
+                f"it has {len(stdout)} lines and ends with {format_value(stdout[-1:])}"
+            )
+        if not is_large and lines.count(_STDERR_LINE) != 1:
+            yield "the job's line on stderr does not appear exactly once in the output"
+        if self.answer.json_field("truncated") is not is_large:
+            yield "a long output is not marked as truncated" if is_large else "a short output is marked as truncated"
+        if sum(map(len, lines)) > _MAX_OUTPUT_BYTES:
+            yield f"the output was not truncated to {_MAX_OUTPUT_BYTES} bytes"
 
 
 def look(world: World) -> list[Output]:
-    """Of every job of the scenario."""
+    """Fetch the output and the record size of every job in the scenario that prints lines."""
     cloud = cloud_of(world)
-    jobs = [one for one in cloud.orders if "PRINT_LINES" in one.body.get("envVars", {})]
-    answers = cloud.ask_all([cloud.gateway.to("GET", f"/workloads/{one.id}/logs") for one in jobs])
+    jobs = [order for order in cloud.orders if "PRINT_LINES" in order.body.get("envVars", {})]
+    responses = cloud.ask_all([cloud.gateway.to("GET", f"/workloads/{order.id}/logs") for order in jobs])
     records = cloud.records.texts(WORKLOADS + cloud.prefix)
     return [
-        Output(one, answer, len(records.get(one.id, "").encode())) for one, answer in zip(jobs, answers, strict=True)
+        Output(order, response, len(records.get(order.id, "").encode()))
+        for order, response in zip(jobs, responses, strict=True)
     ]
 
 
 def demand_readable(world: World, limit: float) -> None:
-    """Raises Broken unless the output of every job is there, and nothing else, `limit` seconds from now."""
+    """Raise Broken unless the gateway returns exactly each job's output within `limit` seconds from now."""
 
     def complaints() -> list[str]:
-        found = look(world)
-        return (
-            [f"{text} ({one.order.id})" for one in found for text in one.complaints()] if found else ["no job has run"]
-        )
+        outputs = look(world)
+        if not outputs:
+            return ["no job has run"]
+        problems = []
+        for output in outputs:
+            problems += [f"{problem} ({output.order.id})" for problem in output.complaints()]
+        return problems
 
     count_from_now(world)
-    _READ.within(world, limit, complaints)
+    _READABLE.within(world, limit, complaints)

@@ -1,4 +1,4 @@
-"""How often, and when, a workload was tried that cannot run."""
+"""Checks how often, and with what backoff, the platform retries a workload that cannot start."""
 
 from __future__ import annotations
 
@@ -12,49 +12,58 @@ from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.settings import AGENT
 from holdfast_examples.persys_cloud.binding.workloads.sights import REPAIRS
 
-_CYCLE_S = 2.0  # repairs are made in cycles, so that two equal pauses can differ by so much
-_LEFT = Check("no further attempt", "A workload that has failed is tried again although nobody has asked for it")
-_AGAIN = Check("one more attempt", "A workload that has failed is not tried again when its customer asks for it")
+_CYCLE_S = 2.0  # repairs run in cycles, so two equal pauses can appear to differ by this much
+_NOT_RETRIED = Check("no further attempt", "A failed workload was retried without its customer's request")
+_RETRIED = Check("one more attempt", "A failed workload was not retried at its customer's request")
 
 
 @dataclass(frozen=True, slots=True)
 class GivenUp:
-    """How many attempts there had been when it had failed."""
+    """The number of start attempts after which the platform gave up on a workload."""
 
     attempts: int
 
 
 def look(world: World) -> list[float]:
-    """The moment of each attempt: when the engine started it, or the agent found nothing to start."""
+    """Return the Unix time of each attempt to start the current workload.
+
+    The times come from the engine's events, or from the agent's log if no container ever started.
+    """
     cloud = cloud_of(world)
     name = cloud.it.id
-    starts = [one.at for one in cloud.engines.events(cloud.started) if (one.workload, one.action) == (name, "start")]
+    starts = [
+        event.at for event in cloud.engines.events(cloud.started) if (event.workload, event.action) == (name, "start")
+    ]
     return starts or [moment_of(line["ts"]) for line in cloud.lines(AGENT, event="task_failed", workload_id=name)]
 
 
-def against(moments: Sequence[float], attempts: int) -> Iterator[str]:
-    """Why these are not so many attempts with growing pauses. Of a few the first pauses are shorter than a cycle."""
-    pauses = [later - earlier for earlier, later in pairwise(moments)]
-    if len(moments) != attempts:
-        yield f"it was tried {len(moments)} times"
-    elif attempts > REPAIRS and pauses[-1] <= min(pauses) + _CYCLE_S:  # a busy server stretches any of them
-        yield f"the pauses do not grow: {', '.join(f'{one:.1f} s' for one in pauses)}"
+def against(attempt_times: Sequence[float], expected_count: int) -> Iterator[str]:
+    """Yield a problem unless there were `expected_count` start attempts with growing pauses between them.
+
+    Growth is only checked for a full series of retries, because the first pauses are shorter than a repair cycle.
+    """
+    pauses = [later - earlier for earlier, later in pairwise(attempt_times)]
+    if len(attempt_times) != expected_count:
+        yield f"the platform tried to start the workload {len(attempt_times)} times instead of {expected_count}"
+    elif expected_count > REPAIRS and pauses[-1] <= min(pauses) + _CYCLE_S:  # a busy server can stretch any pause
+        lengths = ", ".join(f"{pause:.1f} s" for pause in pauses)
+        yield f"the pauses between attempts do not grow: {lengths}"
 
 
 def demand_tried(world: World, attempts: int) -> None:
-    """Raises Broken unless it was tried exactly so often."""
-    check = Check(f"{attempts} attempts, with growing pauses", "A workload that cannot run was not tried as promised")
+    """Raise Broken unless the platform made exactly this many attempts to start the workload, with backoff."""
+    check = Check(f"{attempts} attempts, with growing pauses", "A workload that cannot run was not retried as promised")
     check.now(against(look(world), attempts))
     world.things.put(GivenUp(attempts))
 
 
 def demand_left_alone(world: World, span: float) -> None:
-    """Raises Broken when it is tried again within so many seconds."""
+    """Raise Broken if the platform retries the failed workload during the next `span` seconds."""
     before = world.things.get(GivenUp).attempts
-    _LEFT.during(span, lambda: [] if len(look(world)) == before else ["it was tried again"])
+    _NOT_RETRIED.during(span, lambda: [] if len(look(world)) == before else ["the workload was retried"])
 
 
 def demand_tried_again(world: World, limit: float) -> None:
-    """Raises Broken unless it is tried again in time."""
+    """Raise Broken unless the platform retries the failed workload within `limit` seconds."""
     before = world.things.get(GivenUp).attempts
-    _AGAIN.within(world, limit, lambda: [] if len(look(world)) > before else ["it was not tried"])
+    _RETRIED.within(world, limit, lambda: [] if len(look(world)) > before else ["the workload was not retried"])

@@ -1,4 +1,6 @@
-"""A workload as each witness has it: the customer's list, the database, the engines, and its own ports."""
+"""Reads a workload's state from the API, the database, the container engines and its ports, and checks that
+they agree.
+"""
 
 from __future__ import annotations
 
@@ -23,17 +25,20 @@ from holdfast_examples.persys_cloud.binding.settings import AGENT
 from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 
 STATUSES = {"running": RUNNING, "stopped": STOPPED, "completed": COMPLETED, "failed": FAILED}
-REPAIRS = 5  # that are promised before a workload is given up
+REPAIRS = 5  # the promised number of repairs before the platform gives up
 STARTED_AGAIN = "a stopped or finished workload was started again"
 _NOT_SHOWN = "does not show"
-_PAGE_S, _AT_ONCE = 2.0, 8  # seconds for a page of a workload, and so many at the same time
-_RUN = Check("each in one container for each service, on its server alone, shown as running", "A workload does not run")
-_GONE = Check("no record, no container and no volume", "Something of a workload that was removed is left")
+_PAGE_TIMEOUT_S = 2.0
+_PAGE_CONCURRENCY = 8
+_ALL_RUNNING = Check(
+    "each workload shown as running, with one container per service on its assigned server", "A workload is not running"
+)
+_REMOVED = Check("no record, no container and no volume", "A workload was not removed completely")
 
 
 @dataclass(frozen=True, slots=True)
 class Sight:
-    """One workload at one look."""
+    """A snapshot of one workload: its record, its status in the API, its containers and any errors from its pages."""
 
     order: Order
     record: Record | None
@@ -44,162 +49,188 @@ class Sight:
 
     @property
     def running(self) -> int:
-        """How many of its containers run."""
-        return sum(one.running for one in self.containers)
+        """The number of the workload's containers that are running."""
+        return sum(container.running for container in self.containers)
 
 
 def read(cloud: Cloud, orders: Sequence[Order]) -> list[Sight]:
-    """These workloads now. Raises Unknown when a witness does not answer."""
-    shown = {one["id"]: one["status"] for one in cloud.shown("/workloads", "workloads")}
+    """Return the current state of these workloads. Raise Unknown if the API, the database or an engine fails."""
+    api_statuses = {workload["id"]: workload["status"] for workload in cloud.shown("/workloads", "workloads")}
     records, containers = cloud.records.read(WORKLOADS + cloud.prefix), cloud.engines.containers(cloud.prefix)
     for order in orders:
         order.first_on = order.first_on or records.get(order.id, {}).get("nodeId", "")
-    servers = {one.workload: one.server for one in containers if one.running}
-    wrong = wrong_pages(
-        cloud, [(one, records.get(one.id, {}).get("nodeId", "")) for one in orders if one.id in servers]
-    )
-    calls = " ".join(cloud.calls_at_github(cloud.prefix)) if any(one.fetched_by for one in orders) else ""
+    running_ids = {container.workload for container in containers if container.running}
+    placements = [(order, records.get(order.id, {}).get("nodeId", "")) for order in orders if order.id in running_ids]
+    page_errors = wrong_pages(cloud, placements)
+    calls = " ".join(cloud.calls_at_github(cloud.prefix)) if any(order.fetched_by for order in orders) else ""
     return [
         Sight(
             order,
             records.get(order.id),
-            shown.get(order.id, ""),
-            [one for one in containers if one.workload == order.id],
-            wrong.get(order.id, ()),
+            api_statuses.get(order.id, ""),
+            [container for container in containers if container.workload == order.id],
+            page_errors.get(order.id, ()),
             order.fetched_by in calls,
         )
         for order in orders
     ]
 
 
-def wrong_pages(cloud: Cloud, placed: Iterable[tuple[Order, str]]) -> dict[str, list[str]]:
-    """Workload -> what is wrong with its pages on that server."""
+def wrong_pages(cloud: Cloud, placements: Iterable[tuple[Order, str]]) -> dict[str, list[str]]:
+    """Request the pages of each (order, server) pair, and return the errors by workload id."""
     addresses = {pod.name: pod.ip for pod in cloud.parts.pods(AGENT)}
-    pages = [
-        (order, addresses[server], *page) for order, server in placed if addresses.get(server) for page in order.pages
-    ]
-    requests = [TlsEndpoint(f"http://{address}:{port}").to("GET", path) for _, address, port, path, _ in pages]
-    found: dict[str, list[str]] = {}
-    for (order, _, port, path, words), answer in zip(pages, cloud.ask_all(requests, _AT_ONCE, _PAGE_S), strict=True):
-        if words not in answer.text:
-            what = answer.error or f'{path} {_NOT_SHOWN} "{words.partition("=")[0]}"'
-            found.setdefault(order.id, []).append(f"port {port}: {what}")
-    return found
+    pages = []
+    requests = []
+    for order, server in placements:
+        if address := addresses.get(server):
+            for port, path, expected_text in order.pages:
+                pages.append((order, port, path, expected_text))
+                requests.append(TlsEndpoint(f"http://{address}:{port}").to("GET", path))
+    responses = cloud.ask_all(requests, _PAGE_CONCURRENCY, _PAGE_TIMEOUT_S)
+    errors: dict[str, list[str]] = {}
+    for (order, port, path, expected_text), response in zip(pages, responses, strict=True):
+        if expected_text not in response.text:
+            without_value = expected_text.partition("=")[0]  # a variable's value may be a secret
+            error = response.error or f'{path} {_NOT_SHOWN} "{without_value}"'
+            errors.setdefault(order.id, []).append(f"port {port}: {error}")
+    return errors
 
 
-def against(seen: Sight, goal: str) -> list[str]:
-    """Why a workload is not as it should be with this status, by any witness."""
-    if seen.record is None:
-        return [f"an accepted order was lost: {seen.order.id} has no record"]
-    status = seen.record["status"]
-    found = list(_not_running(seen, seen.record) if goal == RUNNING else _not_ended(seen, seen.record, goal))
-    if not found and seen.shown != status:
-        found = [f"the customer sees {seen.shown or 'nothing'}, the record says {status}"]
-    return [f"{text} ({seen.order.id})" for text in found]
+def against(state: Sight, goal: str) -> list[str]:
+    """Return a problem for each way in which a workload's state contradicts the expected status `goal`."""
+    if state.record is None:
+        return [f"an accepted order was lost: {state.order.id} has no record"]
+    status = state.record["status"]
+    if goal == RUNNING:
+        problems = list(_running_problems(state, state.record))
+    else:
+        problems = list(_ended_problems(state, state.record, goal))
+    if not problems and state.shown != status:
+        api_status = state.shown or "nothing"
+        problems = [f"the customer sees {api_status}, but the status in the database is {status}"]
+    return [f"{problem} ({state.order.id})" for problem in problems]
 
 
-def _not_running(seen: Sight, record: Record) -> Iterator[str]:
+def _running_problems(state: Sight, record: Record) -> Iterator[str]:
+    """Yield the problems of a workload that should be running and responding on its assigned server."""
     status, server = record["status"], record["nodeId"]
-    if elsewhere := {one.server for one in seen.containers} - {server}:
-        yield f"it is on {', '.join(sorted(elsewhere))}, although its record names {server}"
-    elif len(seen.containers) > seen.order.services:
-        yield f"it has {len(seen.containers)} containers instead of {seen.order.services}"
-    elif seen.running < seen.order.services:
-        yield _why_not(seen, status) + f": it is {status}, {record.get('statusReason')}"
+    if elsewhere := {container.server for container in state.containers} - {server}:
+        yield f"the workload is on {', '.join(sorted(elsewhere))}, but is assigned to {server}"
+    elif len(state.containers) > state.order.services:
+        yield f"the workload has {len(state.containers)} containers instead of {state.order.services}"
+    elif state.running < state.order.services:
+        yield f"{_explain_missing_containers(state, status)}: the status is {status}, {record.get('statusReason')}"
     elif status != RUNNING:
         yield f"a healthy container is reported as {status}"
-    elif not seen.fetched:
+    elif not state.fetched:
         yield "the repository was never fetched"
     else:
-        published = all(any(port in one.ports for one in seen.containers) for port, *_ in seen.order.pages)
-        for text in seen.wrong_pages:
-            cut_off = published and _NOT_SHOWN not in text
-            cause = f"it runs on {server}, but cannot be reached" if cut_off else "the container lacks what was ordered"
-            yield f"{cause}: {text}"
+        published_ports: set[int] = set()
+        for container in state.containers:
+            published_ports |= container.ports
+        all_published = all(port in published_ports for port, *_ in state.order.pages)
+        for error in state.wrong_pages:
+            if all_published and _NOT_SHOWN not in error:
+                yield f"the workload runs on {server}, but cannot be reached: {error}"
+            else:
+                yield f"the container lacks the ordered settings: {error}"
 
 
-def _why_not(seen: Sight, status: str) -> str:
-    if not seen.fetched:
+def _explain_missing_containers(state: Sight, status: str) -> str:
+    """Return the most likely reason why some of a workload's containers are not running."""
+    if not state.fetched:
         return "the repository was never fetched"
     if status in ("Exited", "Missing"):
-        return "the loss was noticed, but nothing was repaired"
-    if status == RUNNING and seen.order.hit:
-        return "the loss was not noticed"
-    if status in ("Scheduled", RUNNING) and not seen.containers:
+        return "the platform noticed that the container is down, but did not repair it"
+    if status == RUNNING and state.order.hit:
+        return "the platform did not notice that the container is down"
+    if status in ("Scheduled", RUNNING) and not state.containers:
         return "an accepted order was never carried out"
-    return f"{seen.running} of {seen.order.services} containers run"
+    return f"only {state.running} of {state.order.services} containers are running"
 
 
-def _not_ended(seen: Sight, record: Record, goal: str) -> Iterator[str]:
-    status, reason, order = record["status"], str(record.get("statusReason")), seen.order
+def _ended_problems(state: Sight, record: Record, goal: str) -> Iterator[str]:
+    """Yield the problems of a workload that should have ended with the status `goal`: Stopped, Completed or Failed."""
+    status, reason, order = record["status"], str(record.get("statusReason")), state.order
     if goal != FAILED and record.get("repairCount") and not order.hit:
         yield STARTED_AGAIN
     elif status != goal:
-        endless = goal == FAILED and record.get("retryCount", 0) > REPAIRS
-        yield (
-            "a hopeless workload is tried again and again" if endless else f"it is {status} instead of {goal}, {reason}"
-        )
-    elif seen.running >= order.services:
-        yield f"it is shown as {status} although it runs"
+        if goal == FAILED and record.get("retryCount", 0) > REPAIRS:
+            yield "a workload that cannot start is retried beyond the limit"
+        else:
+            yield f"the status is {status} instead of {goal}: {reason}"
+    elif state.running >= order.services:
+        yield f"the workload is shown as {status} although it is running"
     elif order.cause not in reason:
-        yield f'the reason does not name "{order.cause}": {reason}'
+        yield f'the status reason does not mention "{order.cause}": {reason}'
     elif order.exit_code is not None:
-        codes = [record.get("exitCode"), *(one.exit_code for one in seen.containers)]
+        codes = [record.get("exitCode"), *(container.exit_code for container in state.containers)]
         if codes != [order.exit_code] * (1 + order.services):
-            yield f"record and engine have the exit codes {format_value(codes)} instead of {order.exit_code}"
+            yield f"the record and the engine show the exit codes {format_value(codes)} instead of {order.exit_code}"
 
 
 def look_at_running(world: World) -> list[Sight]:
-    """Every workload of the scenario that is to run. Raises Unknown when there is none."""
+    """Return the state of every workload that should be running. Raise Unknown if there is none."""
     cloud = cloud_of(world)
-    if cloud.orders and all(one.goal != RUNNING for one in cloud.orders):
-        raise Unknown("the sentence does not fit: every workload of the scenario is a job, stopped or removed")
-    return read(cloud, _some([one for one in cloud.orders if one.goal == RUNNING]))
+    if cloud.orders and all(order.goal != RUNNING for order in cloud.orders):
+        raise Unknown("this step needs a workload that should be running, but all are jobs, stopped or removed")
+    return read(cloud, _require_orders([order for order in cloud.orders if order.goal == RUNNING]))
 
 
 def look_at_meant(world: World) -> list[Sight]:
-    """The workloads that the scenario speaks of. Raises Unknown when there is none."""
+    """Return the state of the workloads that the current step refers to. Raise Unknown if there are none."""
     cloud = cloud_of(world)
-    return read(cloud, _some(cloud.meant))
+    return read(cloud, _require_orders(cloud.meant))
 
 
-def _some(orders: Sequence[Order]) -> Sequence[Order]:
+def _require_orders(orders: Sequence[Order]) -> Sequence[Order]:
+    """Return the orders unchanged. Raise Unknown if there are none."""
     if not orders:
-        raise Unknown("no order has been accepted that the sentence could speak of")
+        raise Unknown("this step needs a workload, but no matching order has been accepted")
     return orders
 
 
+def _all_status_problems(states: Iterable[Sight], goal: str | None = None) -> Iterator[str]:
+    """Yield the problems of workloads that should have the status `goal`, or by default what each order expects."""
+    for state in states:
+        yield from against(state, state.order.goal if goal is None else goal)
+
+
 def demand_running(world: World, limit: float) -> None:
-    """Raises Broken unless everything runs in time that is to run."""
-    _RUN.within(world, limit, lambda: (text for one in look_at_running(world) for text in against(one, RUNNING)))
+    """Raise Broken unless every workload that should be running does so within `limit` seconds."""
+    _ALL_RUNNING.within(world, limit, lambda: _all_status_problems(look_at_running(world), RUNNING))
 
 
 def demand_status(world: World, goal: str, limit: float) -> None:
-    """Raises Broken unless all witnesses agree on this status in time."""
-    check = Check(f"{goal} for the customer, in the record and on the server", f"A workload is not shown as {goal}")
-    check.within(world, limit, lambda: (text for one in look_at_meant(world) for text in against(one, goal)))
+    """Raise Broken unless the API, the database and the engines all show the status `goal` within `limit` seconds."""
+    check = Check(f"{goal} in the API, in the database and on the server", f"A workload is not shown as {goal}")
+    check.within(world, limit, lambda: _all_status_problems(look_at_meant(world), goal))
 
 
 def await_goals(world: World, orders: Sequence[Order]) -> None:
-    """For what a scenario begins with. Raises Broken unless each comes to be as it is to be."""
+    """Wait until each workload has its expected status, or raise Broken. Use this to set up a scenario."""
     cloud = cloud_of(world)
-    check = Check("every workload as it was ordered", "Nothing was broken on purpose, but an order is not carried out")
-    patience = world.suite.limits.at_rest + len(orders)  # a second for each
-    check.soon(world, lambda: (text for one in read(cloud, orders) for text in against(one, one.order.goal)), patience)
+    check = Check("every workload as it was ordered", "An order was not carried out, although no fault was injected")
+    extra_s = world.suite.limits.at_rest + len(orders)  # a second for each
+    check.soon(world, lambda: _all_status_problems(read(cloud, orders)), extra_s)
 
 
 def remains(world: World) -> list[str]:
-    """What is there of the workloads that were removed."""
+    """Describe each container, record and volume that removed workloads have left behind."""
     cloud = cloud_of(world)
-    found = []
-    for seen in read(cloud, _some([one for one in cloud.orders if one.goal == GONE])):
-        name = seen.order.id
-        found += [f"the container of a removed workload is still on {one.server} ({name})" for one in seen.containers]
-        found += [f"{name} still has a record"] if seen.record or seen.shown else []
-        found += [f"the volume {volume} is still there" for _, volume in cloud.engines.volumes(name)]
-    return found
+    removed = [order for order in cloud.orders if order.goal == GONE]
+    leftovers = []
+    for state in read(cloud, _require_orders(removed)):
+        name = state.order.id
+        for container in state.containers:
+            leftovers.append(f"the container of a removed workload is still on {container.server} ({name})")
+        if state.record or state.shown:
+            leftovers.append(f"{name} still has a record")
+        for _, volume in cloud.engines.volumes(name):
+            leftovers.append(f"the volume {volume} still exists")
+    return leftovers
 
 
 def demand_gone(world: World, limit: float) -> None:
-    """Raises Broken unless nothing is left in time of what was removed."""
-    _GONE.within(world, limit, lambda: remains(world))
+    """Raise Broken unless the removed workloads' records, containers and volumes are gone within `limit` seconds."""
+    _REMOVED.within(world, limit, lambda: remains(world))

@@ -1,4 +1,4 @@
-"""Every change of a workload's record, beside what its engine has done meanwhile."""
+"""Compares the history of a workload's status with the events of its container engine."""
 
 from __future__ import annotations
 
@@ -12,14 +12,16 @@ from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, RUNN
 from holdfast_examples.persys_cloud.binding.engines import Event
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 
-_CLOCKS_S = 0.05  # by which the clocks of two machines may differ
+_CLOCK_SKEW_S = 0.05  # tolerated between two nodes
 _ENDED = (COMPLETED, FAILED, STOPPED)
-_TRUE = Check("each status after what it tells of, in time, and with a reason", "The status of a workload was not true")
+_ACCURATE = Check(
+    "each status shown promptly after the container's event, with a reason", "The status of a workload was wrong"
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """A record has got another status, at a moment of the wall clock."""
+    """A change of a workload's status, with its Unix time."""
 
     status: str
     reason: str
@@ -28,76 +30,99 @@ class Change:
 
 @dataclass(frozen=True, slots=True)
 class Story:
-    """One workload from its order on."""
+    """All status changes and container events of one workload."""
 
     order: Order
     changes: Sequence[Change]
     events: Sequence[Event]
 
     def complaints(self, limit: float) -> list[str]:
-        """What was shown too early, too late, or without being so; `limit` in seconds."""
-        found = [text for change in self.changes for text in self._untrue(change, limit)]
-        found += [*self._left_unasked(), *self._unnoticed(limit)]
-        if self.order.slow and "Pulling" not in (one.status for one in self.changes):
-            found.append("the work in progress was never shown")
-        return [f"{text} ({self.order.id})" for text in (found if self.changes else ["it has never had a record"])]
+        """Return a problem for each status that was wrong, too early, or more than `limit` seconds late."""
+        if not self.changes:
+            return [f"the workload never had a database record ({self.order.id})"]
+        problems: list[str] = []
+        for change in self.changes:
+            problems.extend(self._check_change(change, limit))
+        problems.extend(self._find_unrequested_changes())
+        problems.extend(self._find_unnoticed_exits(limit))
+        if self.order.slow and "Pulling" not in (change.status for change in self.changes):
+            problems.append("the status Pulling was never shown during the slow start")
+        return [f"{problem} ({self.order.id})" for problem in problems]
 
-    def _untrue(self, change: Change, limit: float) -> Iterator[str]:
-        status, before = change.status, [one for one in self.events if one.at <= change.at + _CLOCKS_S]
-        starts, ends = ([one for one in before if one.action == action] for action in ("start", "die"))
+    def _check_change(self, change: Change, limit: float) -> Iterator[str]:
+        """Yield problems if a status change has no reason, contradicts the container's events, or came too late."""
+        status = change.status
+        earlier_events = [event for event in self.events if event.at <= change.at + _CLOCK_SKEW_S]
+        starts = [event for event in earlier_events if event.action == "start"]
+        exits = [event for event in earlier_events if event.action == "die"]
         if not change.reason:
-            yield f"it became {status} without a reason"
+            yield f"the status changed to {status} without a reason"
         if status == "Unknown":
             yield "a healthy container is reported as Unknown"
         elif status == FAILED and self.order.goal != FAILED:
-            yield f"work in progress was called failed: {change.reason}"
-        elif status == RUNNING and len({one.container for one in starts}) < self.order.services:
-            yield (
-                "Running was shown before any container ran"
-                if not starts
-                else "Running was shown before all services ran"
-            )
-        elif status in (COMPLETED, STOPPED) and not ends:
-            yield f"{status} was shown before the container had ended"
-        told = starts if status == RUNNING else ends if status in _ENDED else []
-        if told and change.at - told[-1].at > limit:
-            yield f"{status} was shown {change.at - told[-1].at:.1f} s after it was so"
+            yield f"a workload that should succeed was shown as Failed: {change.reason}"
+        elif status == RUNNING and len({event.container for event in starts}) < self.order.services:
+            if starts:
+                yield "the status Running was shown before all services ran"
+            else:
+                yield "the status Running was shown before any container ran"
+        elif status in (COMPLETED, STOPPED) and not exits:
+            yield f"the status {status} was shown before the container had ended"
 
-    def _left_unasked(self) -> Iterator[str]:
-        asked = ("Deleting", "Scheduled") if self.order.restarted else ("Deleting",)
+        if status == RUNNING and starts:
+            delay_s = change.at - starts[-1].at
+        elif status in _ENDED and exits:
+            delay_s = change.at - exits[-1].at
+        else:
+            return
+        if delay_s > limit:
+            yield f"the status {status} was shown {delay_s:.1f} s after the container had reached that state"
+
+    def _find_unrequested_changes(self) -> Iterator[str]:
+        """Yield a problem for each time that the workload left a final status without the customer's request."""
+        allowed = ("Deleting", "Scheduled") if self.order.restarted else ("Deleting",)
         for earlier, later in pairwise(self.changes):
-            if earlier.status in _ENDED and later.status not in asked:
-                yield f"it went from {earlier.status} to {later.status}, and no customer had asked for it"
+            if earlier.status in _ENDED and later.status not in allowed:
+                yield f"the status changed from {earlier.status} to {later.status} without the customer's request"
 
-    def _unnoticed(self, limit: float) -> Iterator[str]:
-        for end in (one for one in self.events if one.action == "die"):
-            shown = [one.status for one in self.changes if one.at <= end.at + _CLOCKS_S][-1:]
-            if shown == [RUNNING] and not any(end.at < one.at <= end.at + limit for one in self.changes):
-                yield f"it was still shown as Running {limit:g} s after its container had ended"
+    def _find_unnoticed_exits(self, limit: float) -> Iterator[str]:
+        """Yield a problem for each container exit after which the status stayed Running for `limit` seconds."""
+        for event in self.events:
+            if event.action != "die":
+                continue
+            earlier_statuses = [change.status for change in self.changes if change.at <= event.at + _CLOCK_SKEW_S]
+            noticed = any(event.at < change.at <= event.at + limit for change in self.changes)
+            if earlier_statuses[-1:] == [RUNNING] and not noticed:
+                yield f"the workload was still shown as Running {limit:g} s after its container had ended"
 
 
 def look(world: World) -> list[Story]:
-    """Of every workload of the scenario, also of those that were removed."""
+    """Return the status history of every workload in the scenario, including removed ones."""
     cloud = cloud_of(world)
-    histories = {one.id: cloud.records.history(WORKLOADS + one.id, one.stored_at) for one in cloud.orders}
-    events, found = cloud.engines.events(cloud.started), []
+    versions = {order.id: cloud.records.history(WORKLOADS + order.id, order.stored_at) for order in cloud.orders}
+    events = cloud.engines.events(cloud.started)
+    histories = []
     for order in cloud.orders:
-        firsts = [next(same) for _, same in groupby(histories[order.id], key=lambda one: one["status"])]
-        changes = [
-            Change(one["status"], one.get("statusReason", ""), moment_of(one["statusUpdatedAt"])) for one in firsts
-        ]
-        found.append(Story(order, changes, [one for one in events if one.workload == order.id]))
-    return found
+        changes = []
+        for status, records in groupby(versions[order.id], key=lambda record: record["status"]):
+            first = next(records)
+            changes.append(Change(status, first.get("statusReason", ""), moment_of(first["statusUpdatedAt"])))
+        histories.append(Story(order, changes, [event for event in events if event.workload == order.id]))
+    return histories
 
 
 def demand_true(world: World, limit: float) -> None:
-    """Raises Broken unless every status has followed the engine within `limit` seconds, and never gone before it."""
+    """Raise Broken unless each status change came within `limit` seconds after the container's event, never before."""
 
-    def complaints() -> list[str]:
-        return [text for one in look(world) for text in one.complaints(limit)]
+    def complaints() -> Iterator[str]:
+        for history in look(world):
+            yield from history.complaints(limit)
 
-    if not (stories := look(world)):
+    histories = look(world)
+    if not histories:
         raise Unknown("nothing was ordered")
-    rows = [(one.order.id, " → ".join(change.status for change in one.changes)) for one in stories]
-    attach_table("Every status", ["workload", "in this order"], rows)
-    _TRUE.soon(world, complaints)  # a container may have ended a moment ago; nothing else comes right by waiting
+    rows = []
+    for history in histories:
+        rows.append((history.order.id, " → ".join(change.status for change in history.changes)))
+    attach_table("Status history", ["workload", "statuses"], rows)
+    _ACCURATE.soon(world, complaints)  # polls only because a container may have exited a moment ago

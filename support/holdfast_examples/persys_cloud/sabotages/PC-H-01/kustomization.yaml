@@ -1,4 +1,4 @@
-# The same cloud under other names: whoever knows them by heart does not find it. Certificates keep theirs.
+# The same cloud with other object names, to detect hard-coded ones. The names in certificates stay the same.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 labels:
@@ -9,7 +9,7 @@ patches:
     patch: |
       - {op: replace, path: /metadata/labels/app, value: b-cloud}
       - {op: replace, path: /spec/template/metadata/labels/app, value: b-cloud}
-  # Names inside of settings are text, which kustomize leaves alone.
+  # kustomize does not rewrite names inside the values of settings.
   - patch: |
       apiVersion: v1
       kind: ConfigMap

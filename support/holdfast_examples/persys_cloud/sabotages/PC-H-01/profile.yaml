@@ -1,4 +1,4 @@
-# What the cloud is called there.
+# The names of the renamed cloud's objects.
 cluster: {namespace: b-cloud}
 workloads:
   gateway: {deployment: b-api-gateway, service: b-api-gateway}
