@@ -10,6 +10,6 @@ wait_for:
   - Deployment/budcluster
   - Deployment/budgateway
   - Deployment/budapp
-switches:                          # of sabotages: words in the setting SABOTAGE, and who reads it at start
+switches:                          # for sabotages: where the setting SABOTAGE is, and which workloads read it at startup
   configmap: bud-settings
   read_by: [Deployment/budsim, Deployment/budmetrics, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]

@@ -1,4 +1,4 @@
-# Images of the reference system: one has the six services and the program of a deployed model.
+# The example's images. One image contains the six services and the server of a deployed model.
 - common: [postgres, redis, fault-proxy, dapr]
 - names: [docker.io/holdfast/bud-stack:1]
   containerfile: ../common/images/programs/Containerfile

@@ -1,4 +1,4 @@
-# The platform for models under test, described for the suite. A real installation gets a copy of this file with its own values.
+# Describes the bud-stack example to holdfast. For a real installation, copy this file and change the values.
 # What each key means: support/docs/profile-reference.md, and for `own` the README.md beside this file.
 promises: [bud-stack]
 cluster: {namespace: bud-e2e}
@@ -26,8 +26,8 @@ jobs: 4   # its scenarios mostly wait
 own:
   operator: {user: operator@example.com, secret: bud-admin/PASSWORD}
   service_token: bud-app-api-token/APP_API_TOKEN
-  entrance_token: bud-entrance/TOKEN       # each scenario has sender addresses of its own
-  signing_key: bud-tokens/private.pem      # access lasts a minute here, and some scenarios longer
+  entrance_token: bud-entrance/TOKEN       # lets each scenario use its own client IP addresses
+  signing_key: bud-tokens/private.pem      # access tokens last a minute here, and some scenarios take longer
   sessions: {access: 60, session: 180, remembered: 1800}
   protection:
     login: {attempts: 10, seconds: 10}

@@ -1,4 +1,4 @@
-"""What people try on the platform, in the forms in which several promises judge it."""
+"""The results that When steps leave for Then steps, and the matchers that several promises share."""
 
 from __future__ import annotations
 
@@ -13,153 +13,178 @@ from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidR
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.waiting import poll_every
 
-Complaints = Callable[[], Sequence[str]]
+Complaints = Callable[[], Sequence[str]]  # runs a check, and returns the problems
 
-# Under which condition something is accepted that was refused, in the words of the features.
+# The conditions of the step "the same request is accepted ...".
 CORRECTED, GENUINE, OWNER = "without the mistake", "with a genuine session", "from the owner"
 ADMINISTRATOR, SERVICE, OTHER_KEY = "from an administrator", "from one of these services", "with another key"
 OTHER_SESSION, OTHERS, LATER = "in another session", "from other customers", "after the agreed time"
 UNUSED, FEWER = "once the model is removed", "for one user fewer"
 PROVISOS = (CORRECTED, GENUINE, OWNER, ADMINISTRATOR, SERVICE, OTHER_KEY, OTHER_SESSION, OTHERS, LATER, UNUSED, FEWER)
-often = poll_every(0.25)  # seconds between two looks where the moment of a change matters
+often = poll_every(0.25)  # for waits in which the exact time of a change matters
 
 
-def nothing_wrong(promise: str) -> ComplaintMatcher[Sequence[str]]:
-    """Matches an empty list of complaints."""
-    return without_complaints(promise, list)
+def nothing_wrong(expectation: str) -> ComplaintMatcher[Sequence[str]]:
+    """Match an empty list of problems. `expectation` describes the good case in the failure's message."""
+    return without_complaints(expectation, list)
 
 
 def left(limit: float, since: float) -> float:
-    """Seconds that are left of a time that began at a moment of the suite's clock."""
+    """Return how much of `limit` seconds remains, counted from the monotonic time `since`. It is never negative."""
     return max(0.0, since + limit - time.monotonic())
 
 
 def await_moment(world: World, moment: float) -> None:
-    """Until a time is over that is itself what is promised, to a quarter of a second."""
-    over: ComplaintMatcher[bool] = without_complaints("that moment", lambda now: [] if now else ["not yet"])
-    within = left(1, moment)  # a second more: the last look comes after it
-    world.eventually(lambda _: time.monotonic() >= moment, over, within, "Time passes", pause=often, must_take_it=True)
+    """Wait until this monotonic time, to within a quarter of a second. Use it where the duration is the promise."""
+    has_passed: ComplaintMatcher[bool] = without_complaints(
+        "the wait is over", lambda is_over: [] if is_over else ["still waiting"]
+    )
+    timeout = left(1, moment)  # one second more, so that the last poll comes after the moment
+    world.eventually(
+        lambda _: time.monotonic() >= moment, has_passed, timeout, "The wait must end", pause=often, must_take_it=True
+    )
 
 
-def not_accepted(answers: Iterable[HttpResponse]) -> list[str]:
-    """What is wrong with each that is no success; no answer at all is none either."""
-    found = [answered(200).complaints(one) for one in answers]
-    return [text for texts in found for text in texts] if found else ["nobody asked"]
+def not_accepted(responses: Iterable[HttpResponse]) -> list[str]:
+    """Describe each response whose status is not 200. Having no responses at all is a problem, too."""
+    responses = list(responses)
+    if not responses:
+        return ["no request was sent"]
+    problems: list[str] = []
+    for response in responses:
+        problems += answered(200).complaints(response)
+    return problems
 
 
 @dataclass(frozen=True, slots=True)
 class Mistaken(InvalidRequest):
-    """Something with a mistake, which its refusal must name."""
+    """An invalid request whose error response must say what was wrong with it."""
 
-    named: str = ""  # a field, or the platform's word for it
+    named: str = ""  # the field name or error code that the response must contain
 
     def complaints(self, reason: RejectionReason) -> list[str]:
-        """See Tried."""
-        silent = self.named not in self.answer.text
-        return InvalidRequest.complaints(self, reason) or (
-            [f"the refusal of {self.what} does not name {self.named}"] * silent
-        )
+        """Describe the response, unless it is a rejection for this reason that contains the expected text."""
+        if problems := InvalidRequest.complaints(self, reason):
+            return problems
+        if self.named not in self.answer.text:
+            return [f"the error response to {self.what} does not mention {self.named}"]
+        return []
 
 
 @dataclass(frozen=True, slots=True)
 class Searched(InvalidRequest):
-    """A list that may be shown, but without something."""
+    """A request for a list, which may succeed as long as the response does not contain the text `hidden`."""
 
     hidden: str = ""
 
     def complaints(self, reason: RejectionReason) -> list[str]:
-        """See Tried."""
-        empty = self.answer.status == 200 and self.hidden not in self.answer.text
-        return [] if empty else InvalidRequest.complaints(self, reason)
+        """Describe the response, unless it is a list without the hidden text, or a rejection for this reason."""
+        is_filtered = self.answer.status == 200 and self.hidden not in self.answer.text
+        return [] if is_filtered else InvalidRequest.complaints(self, reason)
 
 
 @dataclass(frozen=True, slots=True)
 class Allowed:
-    """What was refused, as it must be accepted: a platform that refuses everything keeps no promise."""
+    """The valid counterpart of a rejected request. It keeps a platform that rejects everything from passing."""
 
-    complaints: Complaints  # tries it
-
-
-def allow(world: World, proviso: str, complaints: Complaints) -> None:
-    """Keeps it for the sentence that asks for it."""
-    world.things.put(Allowed(complaints), proviso)
+    complaints: Complaints  # sends the valid request
 
 
-def demand_accepted(world: World, proviso: str) -> None:
-    """Raises Broken unless what was refused is accepted under this condition."""
-    found = world.things.get(Allowed, proviso).complaints()
-    expect(found, nothing_wrong(f"accepted {proviso}"), f"It was not accepted {proviso} either")
+def allow(world: World, condition: str, check: Complaints) -> None:
+    """Register the check that the step "the same request is accepted <condition>" will run."""
+    world.things.put(Allowed(check), condition)
 
 
-def attempted(world: World, what: str, tried: Sequence[InvalidRequest], changes: Complaints) -> InvalidRequests:
-    """Keeps it for all sentences that speak of refusals and of answers."""
-    world.things.put(RequestBatch(what, [one.answer for one in tried]))
-    world.things.put(attempt := InvalidRequests(what, tried, changes))
-    return attempt
+def demand_accepted(world: World, condition: str) -> None:
+    """Raise Broken unless the request that was rejected earlier succeeds under this condition."""
+    problems = world.things.get(Allowed, condition).complaints()
+    expect(problems, nothing_wrong(f"accepted {condition}"), f"The request was not accepted {condition} either")
+
+
+def attempted(
+    world: World, description: str, attempts: Sequence[InvalidRequest], changes: Complaints
+) -> InvalidRequests:
+    """Keep requests that must be rejected for the Then steps. `changes` describes their effect on the stored data."""
+    world.things.put(RequestBatch(description, [attempt.answer for attempt in attempts]))
+    invalid_requests = InvalidRequests(description, attempts, changes)
+    world.things.put(invalid_requests)
+    return invalid_requests
 
 
 def are_alike() -> ComplaintMatcher[HttpResponses]:
-    """Matches several answers that differ in nothing but the numbers of their requests."""
+    """Match responses that are identical except for their request ids."""
 
-    def complaints(asked: HttpResponses) -> list[str]:
-        bodies = [(one.status, one.body if isinstance(one.body, dict) else {"": one.text}) for one in asked.answers]
-        said = {
-            f"{status} {json.dumps({key: body[key] for key in body if not key.endswith('Id')})}"
-            for status, body in bodies
-        }
-        if len(asked.answers) < 2:
-            raise Unknown("there are no two answers to compare")
-        return [f"the answers tell the cases apart: {' | '.join(sorted(said))}"] if len(said) > 1 else []
+    def complaints(batch: HttpResponses) -> list[str]:
+        variants = set()
+        for response in batch.answers:
+            body = response.body if isinstance(response.body, dict) else {"": response.text}
+            without_ids = {key: value for key, value in body.items() if not key.endswith("Id")}
+            variants.add(f"{response.status} {json.dumps(without_ids)}")
+        if len(batch.answers) < 2:
+            raise Unknown("there are fewer than two responses to compare")
+        if len(variants) > 1:
+            return ["the responses differ: " + " | ".join(sorted(variants))]
+        return []
 
-    return without_complaints("the same status, code and sentence for everybody", complaints)
+    return without_complaints("the same status, error code and message in every response", complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class Race:
-    """Several requests at the same moment for what only one can have."""
+    """The responses to concurrent requests of which only one may succeed."""
 
     answers: Sequence[HttpResponse]
-    reason: RejectionReason  # for which the others are refused
-    consequence: str  # what it means that several have succeeded
-    afterwards: Complaints = tuple  # what the only winner cannot do
+    reason: RejectionReason  # why the others must be rejected
+    consequence: str  # the complaint if several have succeeded
+    afterwards: Complaints = tuple  # checks that the winner's result is usable
 
 
 def has_one_winner() -> ComplaintMatcher[Race]:
-    """Matches when one has succeeded, and everybody else was told why not."""
+    """Match a race in which exactly one request succeeded, and all others were rejected for the expected reason."""
 
     def complaints(race: Race) -> list[str]:
-        lost = [one for one in race.answers if one.status != 200]
-        if (won := len(race.answers) - len(lost)) > 1:
-            return [f"{race.consequence}: {won} of {len(race.answers)} succeeded"]
-        untold = [text for one in lost for text in InvalidRequest("one of them", one).complaints(race.reason)]
-        return [*untold, *(race.afterwards() if won else ["nobody succeeded"])]
+        losers = [response for response in race.answers if response.status != 200]
+        winner_count = len(race.answers) - len(losers)
+        if winner_count > 1:
+            return [f"{race.consequence}: {winner_count} of {len(race.answers)} succeeded"]
+        problems = []
+        for response in losers:
+            problems += InvalidRequest("one of the requests", response).complaints(race.reason)
+        if winner_count:
+            problems += race.afterwards()
+        else:
+            problems.append("no request succeeded")
+        return problems
 
-    return without_complaints("one success, and a refusal with its reason for all others", complaints)
+    return without_complaints("one request succeeds, and all others are rejected with the reason", complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class Withdrawn:
-    """Something that worked at every instance until a moment, and must stop working."""
+    """A session, API key or model that worked on every pod, and must stop working now that it has been revoked."""
 
     what: str  # as the subject of a sentence
-    ask: Callable[[], Sequence[HttpResponse]]  # at every instance
-    since: float  # on the suite's clock
-    consequence: str  # what it means that it is not refused
+    ask: Callable[[], Sequence[HttpResponse]]  # uses it on every pod
+    since: float  # monotonic time of the revocation
+    consequence: str  # the complaint if it still works
 
 
 def demand_refused_soon(world: World, limit: float, reason: RejectionReason) -> None:
-    """Raises Broken unless every instance refuses it in time."""
-    gone = world.things.get(Withdrawn)
+    """Raise Broken unless every pod rejects the revoked session, API key or model within `limit` seconds."""
+    revoked = world.things.get(Withdrawn)
 
-    def look(_: Deadline) -> list[str]:
-        found = [text for one in gone.ask() for text in InvalidRequest(gone.what, one).complaints(reason)]
-        return [gone.consequence, *found] if found else []
+    def check_every_pod(_: Deadline) -> list[str]:
+        problems = []
+        for response in revoked.ask():
+            problems += InvalidRequest(revoked.what, response).complaints(reason)
+        return [revoked.consequence, *problems] if problems else []
 
-    refused, said = nothing_wrong(f"a refusal because {reason.text}"), f"{gone.what} was not refused within {limit:g} s"
-    world.eventually(look, refused, left(limit, gone.since), said, pause=often, must_take_it=True)
+    is_rejected = nothing_wrong(f"a rejection because {reason.text}")
+    headline = f"{revoked.what} was not rejected within {limit:g} s"
+    world.eventually(check_every_pod, is_rejected, left(limit, revoked.since), headline, pause=often, must_take_it=True)
 
 
-def demand_worked(answers: Sequence[HttpResponse]) -> None:
-    """Raises Broken when something is refused before there is any reason for it."""
-    reason = "A valid session or key was refused before anything was withdrawn"
-    expect(not_accepted(answers), nothing_wrong("a success"), reason)
+def demand_worked(responses: Sequence[HttpResponse]) -> None:
+    """Raise Broken unless all these valid requests, which prepare the actual test, have succeeded."""
+    reason = "A valid request failed before the scenario had revoked or changed anything"
+    expect(not_accepted(responses), nothing_wrong("a success"), reason)

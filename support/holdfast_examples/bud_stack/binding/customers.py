@@ -1,4 +1,4 @@
-"""The platform's customers: they ask questions, open profiles and create projects while something breaks."""
+"""Background traffic during a fault: inference requests, profile views, logins and new projects."""
 
 from __future__ import annotations
 
@@ -26,162 +26,220 @@ from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bear
 from holdfast_examples.bud_stack.binding.questions import asking, refused, usage
 from holdfast_examples.bud_stack.binding.work import orders
 
-_RATE = 20.0  # requests a second of each kind, as promised
-_NEEDED = 60  # served before and after a failure: three seconds
-_IN_SHUTDOWN = 500  # requests from the first shutdown on: ten seconds of them, which is longer than an instance takes
-_BUSY_RATE = 30.0  # of each kind during a release, so that its 3000 requests are made while it goes on
+_RATE = 20.0  # requests per second of each kind, as promised
+_MIN_SUCCESSES = 60  # before and after a fault: three seconds of traffic
+_MIN_REQUESTS_IN_SHUTDOWN = (
+    500  # from the first shutdown on: ten seconds of traffic, which is longer than a pod takes to stop
+)
+_BUSY_RATE = 30.0  # of each kind during a rollout, so that the required 3000 requests fit into it
 _QUESTIONS, _LONG, _SLOW = usage.ASKING
 _PROFILES, _PROJECTS, _LOG_INS = "profiles", "projects", "log-ins"
 _TITLES = {_QUESTIONS: "questions", _PROFILES: "profile pages", _PROJECTS: "new projects", _LOG_INS: "log-ins"}
-_LONG_WORDS = 400  # two seconds of a model's time
-# Requests a second that take so many seconds to arrive: some are under way whenever an instance is told to end.
+_LONG_COMPLETION_TOKENS = 400  # takes the model two seconds
+# Slow uploads, so that some requests are in flight whenever a pod gets SIGTERM.
 _SLOW_RATE, _SENDING_S = 4.0, 3.0
-_ANSWER_S = 10.0  # seconds for one attempt: longer than any refusal may take
-_CLOSED = {
+_REQUEST_TIMEOUT_S = 10.0  # longer than any error response may take
+# The probes that use invalid credentials -> the complaint if one is accepted.
+_INVALID_PROBES = {
     "ended-session": sessions.GOES_ON,
-    "revoked-key": "a revoked key opened a model",
-    "unknown-key": "an unknown key opened a model",
+    "revoked-key": "a revoked API key gave access to a model",
+    "unknown-key": "an unknown API key gave access to a model",
 }
-_SURELY_NOT = (ResponsePattern(400, 499), ResponsePattern(503, 503, "error.code", "database_unavailable"))
-_MEANINGS = {"cache_unavailable": "no answers while the cache is away", "no answer": "answers under way were cut off"}
+_DEFINITE_REJECTIONS = (ResponsePattern(400, 499), ResponsePattern(503, 503, "error.code", "database_unavailable"))
+_CAUSES_BY_ERROR_TEXT = {
+    "cache_unavailable": "requests fail while the cache is down",
+    "no answer": "in-flight requests were cut off",
+}
 
 
 @dataclass(slots=True)
 class Customers(Traffic):
-    """Traffic of one customer's programs."""
+    """Background traffic that is sent on behalf of one customer."""
 
     projects: Callable[[], Iterable[Mapping[str, Any]]] = field(default=tuple)  # as the platform lists them
 
     def listed(self) -> Iterable[StoredRow] | None:
-        """See Traffic."""
+        """Return the test writes among the projects that the API lists, or None if this traffic writes nothing."""
         if not self.ledger:
             return None
-        notes = [(read_note(str(one["description"])), str(one["name"])) for one in self.projects()]
-        return [row_of_table(one.ledger, one.client, one.seq, name, one.checksum) for one, name in notes if one]
+        rows = []
+        for project in self.projects():
+            if note := read_note(str(project["description"])):
+                rows.append(row_of_table(note.ledger, note.client, note.seq, str(project["name"]), note.checksum))
+        return rows
 
     def explain(self, told: Collection[str]) -> Sequence[str]:
-        """See Traffic."""
-        return [meaning for words, meaning in _MEANINGS.items() if any(words in one for one in told)]
+        """Return the likely causes of the error messages in `told`."""
+        return [cause for text, cause in _CAUSES_BY_ERROR_TEXT.items() if any(text in error for error in told)]
 
 
-def _probe(name: str, rate: float, way: HttpClient, call: HttpRequest, **more: Any) -> HttpProbe:
-    told = {"Host": way.host, "X-Correlation-ID": name, **call.headers}  # one for all: equal refusals read alike
-    headers = {header: value for header, value in told.items() if value}
-    return HttpProbe(name, rate, [way.base + call.path], headers, call.method, call.body, within=_ANSWER_S, **more)
+def _http_probe(name: str, rate: float, client: HttpClient, request: HttpRequest, **options: Any) -> HttpProbe:
+    """Build a probe that sends this request `rate` times per second."""
+    # All its requests share one correlation id, so that identical errors have identical bodies.
+    headers = {"Host": client.host, "X-Correlation-ID": name, **request.headers}
+    headers = {header: value for header, value in headers.items() if value}
+    url = client.base + request.path
+    return HttpProbe(name, rate, [url], headers, request.method, request.body, within=_REQUEST_TIMEOUT_S, **options)
 
 
-def _asking(system: Platform, name: str, rate: float, words: int = asking.WORDS, **more: Any) -> HttpProbe:
-    model, text = orders.the_model(system), "What is the answer?"
-    right = asking.right_answer(model.entered["uri"], text, asking.WORDS)  # with which a long one begins, too
-    return _probe(name, rate, system.service(GATEWAY), asking.question(model, text, words), expect_words=right, **more)
-
-
-def _questions(system: Platform, rate: float = _RATE) -> HttpProbe:
-    return _asking(system, _QUESTIONS, system.pace(rate))
-
-
-def _profiles(system: Platform, rate: float = _RATE) -> HttpProbe:
-    page = system.by(system.customer, sessions.PROFILE)
-    return _probe(_PROFILES, system.pace(rate), system.website, page, expect_words=system.customer.email)
-
-
-def _come(system: Platform, probes: Sequence[HttpProbe | WriteProbe], ledger: str = "", **more: Any) -> Customers:
-    """The first of them leads; all count but those who are to be refused."""
-    counted = {one.name: "all" for one in probes if one.name not in _CLOSED} if len(probes) > 1 else {}
-    run = system.observer.start(ProbePlan(probes, LONGEST_S, unguarded=list(_CLOSED)))
-    spec = TrafficSpec(
-        titles=_TITLES, groups=counted, writes_noun="projects", min_successes=_NEEDED, min_writes=_NEEDED
+def _inference_probe(
+    system: Platform, name: str, rate: float, max_tokens: int = asking.WORDS, **options: Any
+) -> HttpProbe:
+    """Build a probe that sends inference requests to the scenario's model, and checks the completions."""
+    model = orders.the_model(system)
+    prompt = "What is the answer?"
+    expected = asking.right_answer(model.entered["uri"], prompt, asking.WORDS)  # a long completion starts the same way
+    gateway = system.service(GATEWAY)
+    return _http_probe(
+        name, rate, gateway, asking.question(model, prompt, max_tokens), expect_words=expected, **options
     )
-    return Customers(run, ledger, probes[0].name, specification=spec, **more)
 
 
-def _use(system: Platform, rate: float, needed: int) -> Customers:
-    change = system.by(system.customer, f"PATCH /users/{system.id_of(system.customer)}", {"purpose": "Acceptance"})
-    slowly = [
-        _asking(system, _LONG, 1.0, _LONG_WORDS),  # a second: one or two are always under way
-        _asking(system, _SLOW, _SLOW_RATE, sending_s=_SENDING_S),
-        _probe("slow-changes", _SLOW_RATE, system.website, change, sending_s=_SENDING_S),
+def _short_inference_probe(system: Platform, rate: float = _RATE) -> HttpProbe:
+    """Build the main probe, which sends short inference requests."""
+    return _inference_probe(system, _QUESTIONS, system.pace(rate))
+
+
+def _profile_probe(system: Platform, rate: float = _RATE) -> HttpProbe:
+    """Build a probe that reads the customer's user profile."""
+    request = system.by(system.customer, sessions.PROFILE)
+    return _http_probe(_PROFILES, system.pace(rate), system.website, request, expect_words=system.customer.email)
+
+
+def _start_traffic(
+    system: Platform, probes: Sequence[HttpProbe | WriteProbe], ledger: str = "", **options: Any
+) -> Customers:
+    """Start the probes. The first is the main one, and all count towards the verdict except those with invalid
+    credentials.
+    """
+    groups = {probe.name: "all" for probe in probes if probe.name not in _INVALID_PROBES} if len(probes) > 1 else {}
+    run = system.observer.start(ProbePlan(probes, LONGEST_S, unguarded=list(_INVALID_PROBES)))
+    spec = TrafficSpec(
+        titles=_TITLES, groups=groups, writes_noun="projects", min_successes=_MIN_SUCCESSES, min_writes=_MIN_SUCCESSES
+    )
+    return Customers(run, ledger, probes[0].name, specification=spec, **options)
+
+
+def _start_mixed_traffic(system: Platform, rate: float, min_requests: int) -> Customers:
+    """Start inference requests and profile views, plus slow requests that are in flight whenever a pod stops."""
+    profile_update = system.by(
+        system.customer, f"PATCH /users/{system.id_of(system.customer)}", {"purpose": "Acceptance"}
+    )
+    slow_probes = [
+        _inference_probe(
+            system, _LONG, 1.0, _LONG_COMPLETION_TOKENS
+        ),  # at one per second, one or two are always in flight
+        _inference_probe(system, _SLOW, _SLOW_RATE, sending_s=_SENDING_S),
+        _http_probe("slow-changes", _SLOW_RATE, system.website, profile_update, sending_s=_SENDING_S),
     ]
-    customers = _come(system, [_questions(system, rate), _profiles(system, rate), *slowly])
-    customers.specification = replace(customers.specification, min_requests_in_release=needed)
+    customers = _start_traffic(
+        system, [_short_inference_probe(system, rate), _profile_probe(system, rate), *slow_probes]
+    )
+    customers.specification = replace(customers.specification, min_requests_in_release=min_requests)
     return customers
 
 
-def _come_and_go(system: Platform) -> Customers:
-    """Beside them somebody tries every second what must open nothing."""
-    model, who, gateway = orders.the_model(system), system.customer, system.service(GATEWAY)
-    ended, revoked = system.log_in(who, remember_me=True), system.new_key(who)
-    system.surely(sessions.logging_out(ended))
-    system.do(who, f"DELETE /credentials/{revoked['id']}")
-    closed = (
-        (system.website, bearing(system.lasting(ended["access_token"]), sessions.PROFILE)),
-        (gateway, asking.question(model, key=revoked["key"])),
+def _start_login_traffic(system: Platform) -> Customers:
+    """Start inference requests and logins. Every second, also try an ended session, a revoked and an unknown key."""
+    model = orders.the_model(system)
+    customer = system.customer
+    gateway = system.service(GATEWAY)
+    ended_session = system.log_in(customer, remember_me=True)
+    revoked_key = system.new_key(customer)
+    system.surely(sessions.logging_out(ended_session))
+    system.do(customer, f"DELETE /credentials/{revoked_key['id']}")
+    invalid_requests = (
+        (system.website, bearing(system.lasting(ended_session["access_token"]), sessions.PROFILE)),
+        (gateway, asking.question(model, key=revoked_key["key"])),
         (gateway, asking.question(model, key=refused.invented_key())),
     )
-    tries = [_probe(name, 1.0, *how, expect_status=(401, 503)) for name, how in zip(_CLOSED, closed, strict=True)]
-    every_other_second = _probe(_LOG_INS, 0.5, system.website, system.logging_in(who), expect_words="access_token")
-    return _come(system, [_questions(system), every_other_second, *tries])
+    invalid_probes = [
+        _http_probe(name, 1.0, client, request, expect_status=(401, 503))
+        for name, (client, request) in zip(_INVALID_PROBES, invalid_requests, strict=True)
+    ]
+    login_probe = _http_probe(_LOG_INS, 0.5, system.website, system.logging_in(customer), expect_words="access_token")
+    return _start_traffic(system, [_short_inference_probe(system), login_probe, *invalid_probes])
 
 
-def _create(system: Platform) -> Customers:
-    who, ledger, name = system.customer, new_ledger(system), "Project {seq}"
-    call = system.by(who, "POST /projects/", {"name": name, "description": "{note}"})
-    urls, headers = [system.website.base + call.path], {"Host": system.website.host, **call.headers}
-    told, rate = {"id": "project.id"}, system.pace(_RATE)
+def _start_project_writes(system: Platform) -> Customers:
+    """Start a write probe that creates projects, so that lost writes can be detected afterwards."""
+    customer = system.customer
+    ledger = new_ledger(system)
+    name = "Project {seq}"
+    request = system.by(customer, "POST /projects/", {"name": name, "description": "{note}"})
+    urls = [system.website.base + request.path]
+    headers = {"Host": system.website.host, **request.headers}
+    response_fields = {"id": "project.id"}
+    rate = system.pace(_RATE)
     probe = WriteProbe(
         _PROJECTS,
         rate,
         urls,
         headers,
-        call.body,
-        told,
+        request.body,
+        response_fields,
         ledger,
         written_facts={"name": name},
         expect_status=(200,),
-        rejected=_SURELY_NOT,
+        rejected=_DEFINITE_REJECTIONS,
     )
-    return _come(
+    return _start_traffic(
         system,
         [probe],
         ledger,
-        projects=lambda: (one["project"] for one in system.listed(who, "/projects/?", "projects")),
+        projects=lambda: (entry["project"] for entry in system.listed(customer, "/projects/?", "projects")),
     )
 
 
 DOING: Mapping[str, Callable[[Platform], Customers]] = {
-    "asking questions": lambda system: _come(system, [_questions(system)]),
-    "opening their profiles": lambda system: _come(system, [_profiles(system)]),
-    "asking questions and opening their profiles": lambda system: _use(system, _RATE, _IN_SHUTDOWN),
-    "busy with questions and profiles": lambda system: _use(system, _BUSY_RATE, TrafficSpec().min_requests_in_release),
-    "asking questions and logging in": _come_and_go,
-    "creating projects": _create,
+    "asking questions": lambda system: _start_traffic(system, [_short_inference_probe(system)]),
+    "opening their profiles": lambda system: _start_traffic(system, [_profile_probe(system)]),
+    "asking questions and opening their profiles": lambda system: _start_mixed_traffic(
+        system, _RATE, _MIN_REQUESTS_IN_SHUTDOWN
+    ),
+    "busy with questions and profiles": lambda system: _start_mixed_traffic(
+        system, _BUSY_RATE, TrafficSpec().min_requests_in_release
+    ),
+    "asking questions and logging in": _start_login_traffic,
+    "creating projects": _start_project_writes,
 }
 
 
 def tried_in_vain(traffic: Traffic, since: float) -> list[Attempt]:
-    """Ends the customers; what was tried with ended sessions and dead keys from a moment of their clock on."""
+    """Stop the traffic, and return the attempts with invalid credentials from `since` on, by the observer's clock."""
     traffic.stop()
-    return [one for one in traffic.attempts(*_CLOSED) if one.start >= since]
+    return [attempt for attempt in traffic.attempts(*_INVALID_PROBES) if attempt.start >= since]
 
 
 def opened_nothing() -> ComplaintMatcher[Sequence[Attempt]]:
-    """Matches when none of them was accepted. Raises Unknown when one kind was never answered."""
+    """Match if no invalid credential was accepted. Raise Unknown if one of the probes never got a response."""
 
     def complaints(attempts: Sequence[Attempt]) -> list[str]:
-        if untried := _CLOSED.keys() - {one.probe for one in attempts if one.status}:
-            raise Unknown(f"nobody was answered who came with this: {', '.join(sorted(untried))}")
-        return sorted({f"{_CLOSED[one.probe]} (status {one.status})" for one in attempts if one.status and not one.ok})
+        if untried := _INVALID_PROBES.keys() - {attempt.probe for attempt in attempts if attempt.status}:
+            raise Unknown(f"these probes with invalid credentials got no response: {', '.join(sorted(untried))}")
+        return sorted(
+            {
+                f"{_INVALID_PROBES[attempt.probe]} (status {attempt.status})"
+                for attempt in attempts
+                if attempt.status and not attempt.ok
+            }
+        )
 
-    return without_complaints("a refusal for every ended session and every dead key", complaints)
+    return without_complaints("every ended session and every invalid API key is rejected", complaints)
 
 
 def were_told_why(limit: float) -> ComplaintMatcher[Sequence[Attempt]]:
-    """Matches when each who was not served heard in time that the database is away, or that nobody knows."""
+    """Match failed requests that each got `database_unavailable` or `outcome_unknown` within `limit` seconds."""
 
     def complaints(attempts: Sequence[Attempt]) -> list[str]:
-        clear = ("database_unavailable", "outcome_unknown")
-        found = {f"somebody was told: {one.error}" for one in attempts if not any(word in one.error for word in clear)}
-        longest = max(one.seconds for one in attempts)
-        return sorted(found) + ([f"somebody was told after {longest:.1f} s"] if longest > limit else [])
+        unclear_errors = set()
+        for attempt in attempts:
+            if "database_unavailable" not in attempt.error and "outcome_unknown" not in attempt.error:
+                unclear_errors.add(attempt.error)
+        problems = [f"an error does not say that the database is down: {error}" for error in sorted(unclear_errors)]
+        slowest = max(attempt.seconds for attempt in attempts)
+        if slowest > limit:
+            problems.append(f"a request took {slowest:.1f} s to fail")
+        return problems
 
-    return without_complaints(f"every refusal with its reason within {limit:g} s", complaints)
+    return without_complaints(f"every failed request gets the reason within {limit:g} s", complaints)

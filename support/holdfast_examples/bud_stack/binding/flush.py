@@ -12,14 +12,14 @@ from holdfast.plugin.faults import FaultFailed, NothingToRevert, Permission
 
 @dataclass(slots=True)
 class CacheFlushed(NothingToRevert):
-    """A Redis forgets everything at once, as if it had come back without its data."""
+    """A fault that empties a Redis server, as if it had restarted without its data."""
 
     namespace: str
     pod: str
-    tell: Callable[..., Sequence[object]]  # commands -> their answers
+    tell: Callable[..., Sequence[object]]  # runs Redis commands, and returns their replies
     kind: str = field(default="cache-emptied", init=False)
-    why: str = field(default="whoever has filled the cache fills it again", init=False)
-    _mark: str = field(default_factory=lambda: f"hf:{secrets.token_hex(6)}", init=False)  # a unique key
+    why: str = field(default="the application fills the cache again", init=False)
+    _marker_key: str = field(default_factory=lambda: f"hf:{secrets.token_hex(6)}", init=False)  # a unique key
 
     @property
     def target(self) -> str:
@@ -34,11 +34,13 @@ class CacheFlushed(NothingToRevert):
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
-        self.tell(["SET", self._mark, "1", "EX", "60"], ["FLUSHALL"])  # seconds: it goes also where nothing else does
+        self.tell(
+            ["SET", self._marker_key, "1", "EX", "60"], ["FLUSHALL"]
+        )  # the marker expires even if the flush fails
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """That is gone; everything else may be back already."""
+        """Check that the marker key is gone. The application may already have written its own keys again."""
         del cluster, within
-        if self.tell(["EXISTS", self._mark])[0]:
-            raise FaultFailed(f"{self.pod} has not forgotten what it had")
-        return f"{self.pod} has forgotten what it had"
+        if self.tell(["EXISTS", self._marker_key])[0]:
+            raise FaultFailed(f"the cache {self.pod} was not emptied: it still has holdfast's marker key")
+        return f"{self.pod} has been emptied"

@@ -1,4 +1,4 @@
-"""One check of the whole platform: each part does a piece of its real work, whatever its status page says."""
+"""A health check that runs a real operation on each component, instead of trusting its status page."""
 
 from __future__ import annotations
 
@@ -25,106 +25,120 @@ from holdfast_examples.bud_stack.binding.work.forms import ORDINARY
 from holdfast_examples.common.binding import stores
 from holdfast_examples.common.binding.doors import demand_open
 
-Check = Callable[[Platform], Sequence[str]]
+Check = Callable[[Platform], Sequence[str]]  # returns the problems of one component
 
 
-def _tells(answer: HttpResponse, place: str) -> Sequence[str]:
-    return not_accepted([answer]) or (
-        [f"{answer.path} does not tell {place}"] if answer.json_field(place) is None else []
+def _check_response(response: HttpResponse, field: str) -> Sequence[str]:
+    """Return a problem unless the response has status 200 and this JSON field."""
+    if problems := not_accepted([response]):
+        return problems
+    if response.json_field(field) is None:
+        return [f"the response of {response.path} has no field `{field}`"]
+    return []
+
+
+def _internal_route_check(service: str, route: str, field: str, body: Any = None) -> Check:
+    """Return a check that calls an internal route of the service, and expects this JSON field in the response."""
+    method, path = route.split()
+    return lambda system: _check_response(
+        system.inside(service).ask(system.as_service(HttpRequest(method, path, body))), field
     )
 
 
-def _inside(part: str, asked: str, place: str, body: Any = None) -> Check:
-    method, path = asked.split()
-    return lambda system: _tells(system.inside(part).ask(system.as_service(HttpRequest(method, path, body))), place)
-
-
-def _gateway(system: Platform) -> Sequence[str]:
+def _check_gateway(system: Platform) -> Sequence[str]:
+    """List the models through the gateway with a new API key, and return the problems."""
     key = system.new_key(system.customer)["key"]
-    return _tells(system.service(platform.GATEWAY).ask(bearing(key, "GET /v1/models")), "data")
+    return _check_response(system.service(platform.GATEWAY).ask(bearing(key, "GET /v1/models")), "data")
 
 
-def _database(system: Platform) -> Sequence[str]:
-    newest = "SELECT max(version) AS version FROM schema_migrations"
-    found = {
-        name: system.rows(newest, database=name)[0]["version"]
-        for name in system.own.schemas
-        if system.own.platform_tables
-    }
-    behind = [
-        f"{name} has the schema {has} instead of {system.own.schemas[name]}"
-        for name, has in found.items()
-        if has != system.own.schemas[name]
-    ]
-    return [*behind, *stores.schema_problems(system.database)]
+def _check_database(system: Platform) -> Sequence[str]:
+    """Return the problems with the database schemas, such as a version that differs from the profile's."""
+    problems = []
+    if system.own.platform_tables:
+        for name, expected in system.own.schemas.items():
+            actual = system.rows("SELECT max(version) AS version FROM schema_migrations", database=name)[0]["version"]
+            if actual != expected:
+                problems.append(f"{name} has schema version {actual} instead of {expected}")
+    return [*problems, *stores.schema_problems(system.database)]
 
 
-def _cache(system: Platform) -> Sequence[str]:
-    name, value = f"hf:{system.run}:{secrets.token_hex(4)}", secrets.token_hex(4)
-    kept = system.in_cache(["SET", name, value, "EX", "60"], ["GETDEL", name])[1]  # seconds: it goes by itself, too
-    return [] if kept == value else ["it does not keep a value"]
+def _check_cache(system: Platform) -> Sequence[str]:
+    """Write a key to Redis and read it back. Return a problem if the value differs."""
+    key = f"hf:{system.run}:{secrets.token_hex(4)}"
+    value = secrets.token_hex(4)
+    read_back = system.in_cache(["SET", key, value, "EX", "60"], ["GETDEL", key])[1]  # it expires if the read fails
+    return [] if read_back == value else ["a value that was just written could not be read back"]
 
 
-_WISH = {"pretrained_model_uri": ORDINARY, "input_tokens": 1, "output_tokens": 1, "concurrency": 1, "debug": True}
-_TOTAL = {"from_date": "2100-01-01T00:00:00Z", "metrics": ["total_requests"]}  # a period without records costs nothing
-CHECKS: Mapping[str, Check] = {  # the stores first: where one of them fails, that is the cause of the rest
-    "database": _database,
-    "cache": _cache,
-    platform.APPLICATION: lambda system: _tells(system.ask(system.logging_in(system.operator)), "token"),
-    platform.GATEWAY: _gateway,
-    platform.CLUSTER_SERVICE: _inside(platform.CLUSTER_SERVICE, "GET /cluster/inventory", "clusters"),
-    platform.SIMULATOR: _inside(platform.SIMULATOR, "POST /simulator/run", "recommendations", _WISH),
-    platform.MODEL_SERVICE: _inside(platform.MODEL_SERVICE, "GET /model-info/catalogue", "models"),
-    platform.USAGE_SERVICE: lambda system: _tells(
-        system.ask(system.by(system.operator, "POST /metrics/aggregated", _TOTAL)), "summary.total_requests"
+_SIMULATION = {"pretrained_model_uri": ORDINARY, "input_tokens": 1, "output_tokens": 1, "concurrency": 1, "debug": True}
+_USAGE_QUERY = {"from_date": "2100-01-01T00:00:00Z", "metrics": ["total_requests"]}  # an empty period is cheap
+CHECKS: Mapping[str, Check] = {  # the stores come first, because their failure causes the others
+    "database": _check_database,
+    "cache": _check_cache,
+    platform.APPLICATION: lambda system: _check_response(system.ask(system.logging_in(system.operator)), "token"),
+    platform.GATEWAY: _check_gateway,
+    platform.CLUSTER_SERVICE: _internal_route_check(platform.CLUSTER_SERVICE, "GET /cluster/inventory", "clusters"),
+    platform.SIMULATOR: _internal_route_check(
+        platform.SIMULATOR, "POST /simulator/run", "recommendations", _SIMULATION
+    ),
+    platform.MODEL_SERVICE: _internal_route_check(platform.MODEL_SERVICE, "GET /model-info/catalogue", "models"),
+    platform.USAGE_SERVICE: lambda system: _check_response(
+        system.ask(system.by(system.operator, "POST /metrics/aggregated", _USAGE_QUERY)), "summary.total_requests"
     ),
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Health:
-    """What is wrong with each part, and the seconds that all checks together took."""
+    """The problems of each component, and how long the whole health check took."""
 
     wrong: Mapping[str, Sequence[str]]
     seconds: float
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """Each part that does not work, and a check that took longer than `limit` seconds."""
-        found = [f"the {part}: {text}" for part, texts in self.wrong.items() for text in texts]
-        return found + ([f"the whole check took {self.seconds:.1f} s"] if self.seconds > limit else [])
+        """Describe each failing component, and the check's duration if it exceeds `limit` seconds."""
+        problems = []
+        for component, errors in self.wrong.items():
+            problems += [f"the {component}: {error}" for error in errors]
+        if self.seconds > limit:
+            problems.append(f"the health check took {self.seconds:.1f} s")
+        return problems
 
 
 def look_up(world: World) -> Health:
-    """Every part, also after one that does not work."""
+    """Check every component, even after one has failed, and attach the results to the report."""
     demand_open(world.installation.profile, "internal_routes", "example_models")
-    system, wrong, begun = platform_of(world), dict[str, Sequence[str]](), time.monotonic()
-    for part, check in CHECKS.items():
+    system = platform_of(world)
+    problems: dict[str, Sequence[str]] = {}
+    started_at = time.monotonic()
+    for component, check in CHECKS.items():
         try:
-            wrong[part] = check(system)
+            problems[component] = check(system)
         except (Broken, SqlError, *stores.REDIS_ERRORS) as error:
-            wrong[part] = [" ".join(str(error).split())]
+            problems[component] = [" ".join(str(error).split())]
     attach_table(
         "Does the platform work?",
-        ["part", "result"],
-        [(part, "; ".join(told) or "works") for part, told in wrong.items()],
+        ["component", "result"],
+        [(component, "; ".join(errors) or "works") for component, errors in problems.items()],
     )
-    return Health(wrong, time.monotonic() - begun)
+    return Health(problems, time.monotonic() - started_at)
 
 
 def finds_all_working(limit: float) -> ComplaintMatcher[Health]:
-    """Matches when nothing is wrong with any part, and all checks together took at most so many seconds."""
+    """Match a health check that found no problem and took at most `limit` seconds."""
     return without_complaints(
-        f"every part at work, checked within {limit:g} s", lambda seen: seen.late_or_failed(limit)
+        f"every component works, checked within {limit:g} s", lambda health: health.late_or_failed(limit)
     )
 
 
-def names_exactly(parts: Collection[str]) -> ComplaintMatcher[Health]:
-    """Matches when something is wrong with these parts, and with no other."""
+def names_exactly(components: Collection[str]) -> ComplaintMatcher[Health]:
+    """Match a health check that reports exactly these components as failing."""
 
-    def complaints(seen: Health) -> list[str]:
-        found = [f"the {part} counts as working" for part in parts if not seen.wrong.get(part)]
-        return found + [
-            f"the {part} is named, too: {told[0]}" for part, told in seen.wrong.items() if told and part not in parts
-        ]
+    def complaints(health: Health) -> list[str]:
+        problems = [f"the {name} is reported as healthy" for name in components if not health.wrong.get(name)]
+        for name, errors in health.wrong.items():
+            if errors and name not in components:
+                problems.append(f"the {name} is also reported as failing: {errors[0]}")
+        return problems
 
-    return without_complaints(f"the {' and the '.join(parts)}, and nothing else", complaints)
+    return without_complaints(f"only the {' and the '.join(components)} are reported as failing", complaints)

@@ -8,7 +8,7 @@ from holdfast_examples.bud_stack.binding.platform import Platform
 
 
 class BudStack(Platform):
-    """Adds the hooks whose modules themselves use `Platform`, so that imports run one way."""
+    """Completes `Platform` with the hooks whose modules import it, which avoids import cycles."""
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""
@@ -16,7 +16,10 @@ class BudStack(Platform):
 
     def register_removal(self, mark: str) -> None:
         """Remove everything with this mark in its name when the scenario ends."""
-        remedy = "Delete them as an operator; a later run that may read the tables does once they are ten minutes old."
+        remedy = (
+            "Delete them as an operator. A later run with `own.platform_tables` also removes them, "
+            "once they are ten minutes old."
+        )
         leftover = Leftover("the platform", leftovers.WHAT, mark, remedy)
         title = "remove what the scenario has made on the platform"
         self.left_data.removed_by(title, lambda: leftovers.remove(self), leftover)

@@ -1,4 +1,7 @@
-"""Removes what a scenario has made, as an operator would; it is found by its names, so also what was not meant."""
+"""Removes a scenario's test data through the operator's API.
+
+The data is found by its name prefix, so this includes what the platform should have refused to create.
+"""
 
 from __future__ import annotations
 
@@ -12,23 +15,25 @@ from holdfast_examples.bud_stack.binding.work.forms import CANCELLING
 from holdfast_examples.common.binding.responses import answered
 
 WHAT = "accounts, projects, clusters and models"
-_AT_ONCE = 8  # requests at the same time where nobody waits for them
-_REMOVED_S = 45.0  # seconds: half as long again as a removal is promised to take
-_ABANDONED_S = 600  # no scenario needs half as long
-_MINE = "strpos(lower({}), %s) > 0"
-_PEOPLE = f"(SELECT id FROM account WHERE {_MINE.format('email')})"  # noqa: S608
-_PROJECTS = f"(SELECT id FROM project WHERE created_by IN {_PEOPLE})"  # noqa: S608
-# In this order: how each kind is removed, and where those of a scenario are.
-_THERE = {
-    "POST /endpoints/{}/delete-workflow": f"endpoint WHERE project_id IN {_PROJECTS}",
-    "POST /clusters/{}/delete-workflow": f"cluster WHERE {_MINE.format('name')}",
-    "DELETE /models/{}": f"model WHERE {_MINE.format('name')}",
-    "DELETE /projects/{}": f"project WHERE created_by IN {_PEOPLE}",
-    "DELETE /users/{}": f"account WHERE {_MINE.format('email')}",
+_CONCURRENT_REMOVALS = 8
+_REMOVAL_TIMEOUT_S = 45.0  # 1.5 times as long as a removal is promised to take
+_ABANDONED_AFTER_S = 600  # more than twice as long as any scenario
+_HAS_MARK = "strpos(lower({}), %s) > 0"
+_ACCOUNT_IDS = f"(SELECT id FROM account WHERE {_HAS_MARK.format('email')})"  # noqa: S608
+_PROJECT_IDS = f"(SELECT id FROM project WHERE created_by IN {_ACCOUNT_IDS})"  # noqa: S608
+# In the order of removal: the route that deletes a resource -> the FROM clause that finds those of a scenario.
+_RESOURCES = {
+    "POST /endpoints/{}/delete-workflow": f"endpoint WHERE project_id IN {_PROJECT_IDS}",
+    "POST /clusters/{}/delete-workflow": f"cluster WHERE {_HAS_MARK.format('name')}",
+    "DELETE /models/{}": f"model WHERE {_HAS_MARK.format('name')}",
+    "DELETE /projects/{}": f"project WHERE created_by IN {_ACCOUNT_IDS}",
+    "DELETE /users/{}": f"account WHERE {_HAS_MARK.format('email')}",
 }
-_OPEN = "SELECT id, type, triggered_at FROM workflow WHERE id = ANY(%s::uuid[]) AND status = 'in_progress'"
-# The marks of scenarios that have made something so many seconds ago which is still there.
-_ABANDONED = r"""
+_OPEN_WORKFLOWS_SQL = (
+    "SELECT id, type, triggered_at FROM workflow WHERE id = ANY(%s::uuid[]) AND status = 'in_progress'"
+)
+# Finds the name prefixes of scenarios whose data still exists and is older than the given number of seconds.
+_ABANDONED_MARKS_SQL = r"""
 SELECT DISTINCT mark FROM (
   SELECT lower(email), created_at FROM account WHERE status <> 'deleted'
   UNION ALL SELECT name, triggered_at FROM workflow
@@ -39,77 +44,101 @@ WHERE mark IS NOT NULL AND since < now() - make_interval(secs => %s)"""
 
 
 def remove(system: Platform) -> None:
-    """Raises Broken when something stays; everything else goes all the same, the scenario's clusters last."""
+    """Remove the scenario's test data, and then its namespaces. If a removal fails, finish the rest and
+    raise Broken.
+    """
     if not system.own.platform_tables:
         _remove_accounts(system)
         return
-    with ExitStack() as afterwards:
+    with ExitStack() as clean_ups:
         if system.world.suite.once.first("remove what killed runs have left on the platform"):
-            afterwards.callback(_remove_abandoned, system)
+            clean_ups.callback(_remove_abandoned, system)
         for target in system.targets:
-            afterwards.callback(target.remove)
-        for asked, place in reversed(_THERE.items()):
-            afterwards.callback(_remove_all, system, asked, _finding(place))
-        _end_work(system)
+            clean_ups.callback(target.remove)
+        for route, from_clause in reversed(_RESOURCES.items()):
+            clean_ups.callback(_remove_all, system, route, _ids_query(from_clause))
+        _end_workflows(system)
 
 
 def _remove_accounts(system: Platform) -> None:
-    """With their projects, as far as the operator sees them. No form is begun where the tables cannot be read."""
-    there = [one["id"] for one in system.accounts()]
-    owners = {*there, *system.account_ids}
-    projects = (one["project"] for one in system.listed(system.operator, "/projects/?", "projects")) if owners else ()
-    due = [f"/projects/{one['id']}" for one in projects if one["created_by"] in owners]
-    due += [f"/users/{one}" for one in there]
-    for answer in system.ask_all([system.by(system.operator, f"DELETE {path}") for path in due], 1):
-        expect(answer, answered(200), "Something that the scenario has made cannot be removed")
+    """Remove the scenario's accounts and their projects, as far as the API lists them.
+
+    This suffices without `own.platform_tables`, because no workflow is created then.
+    """
+    account_ids = [account["id"] for account in system.accounts()]
+    owners = {*account_ids, *system.account_ids}
+    paths = []
+    if owners:
+        for entry in system.listed(system.operator, "/projects/?", "projects"):
+            if entry["project"]["created_by"] in owners:
+                paths.append(f"/projects/{entry['project']['id']}")
+    paths += [f"/users/{account_id}" for account_id in account_ids]
+    for response in system.ask_all([system.by(system.operator, f"DELETE {path}") for path in paths], 1):
+        expect(response, answered(200), "Some of the scenario's test data could not be removed")
 
 
-def _finding(place: str) -> str:
-    return f"SELECT id FROM {place} AND status <> 'deleted'"  # noqa: S608
+def _ids_query(from_clause: str) -> str:
+    """Return the SQL that selects the ids of the matching rows that are not yet deleted."""
+    return f"SELECT id FROM {from_clause} AND status <> 'deleted'"  # noqa: S608
 
 
 def _remove_abandoned(system: Platform) -> None:
-    """What is older than any scenario. Its clusters may be gone, so nothing is waited for in its order."""
-    marks = [one["mark"] for one in system.rows(_ABANDONED, _ABANDONED_S)]
+    """Remove the test data of killed runs, which is older than any running scenario.
 
-    def look(_: Deadline) -> list[str]:
-        kinds = [(asked, _finding(place), mark) for asked, place in _THERE.items() for mark in marks]
-        due = [asked.format(one["id"]) for asked, finding, mark in kinds for one in system.rows(finding, mark)]
-        return [str(answer) for answer in system.ask_all([system.by(system.operator, one) for one in due], 1)]
+    Their clusters may be gone, so this retries all removals together instead of waiting for each in turn.
+    """
+    marks = [row["mark"] for row in system.rows(_ABANDONED_MARKS_SQL, _ABANDONED_AFTER_S)]
 
-    reason = "Something that a killed run has left cannot be removed"
+    def remove_remaining(_: Deadline) -> list[str]:
+        """Request the removal of all that remains, and describe the responses. An empty list means nothing is left."""
+        removals = []
+        for route, from_clause in _RESOURCES.items():
+            for mark in marks:
+                removals += [route.format(row["id"]) for row in system.rows(_ids_query(from_clause), mark)]
+        requests = [system.by(system.operator, removal) for removal in removals]
+        return [str(response) for response in system.ask_all(requests, 1)]
+
+    reason = "Some test data of a killed run could not be removed"
     try:
-        system.world.eventually(look, nothing_wrong("nothing left"), _REMOVED_S, reason)
-    except Broken as broken:  # it says nothing of this scenario
+        system.world.eventually(remove_remaining, nothing_wrong("nothing left"), _REMOVAL_TIMEOUT_S, reason)
+    except Broken as broken:  # this must not fail the current scenario
         attach_text("Left by an earlier run", str(broken))
     else:
-        system.left_data.swept(WHAT, _ABANDONED_S)
+        system.left_data.swept(WHAT, _ABANDONED_AFTER_S)
 
 
-def _end_work(system: Platform) -> None:
-    """Forms are thrown away, and work is cancelled; what is refused here has ended, or is about to."""
-    calls = [
-        system.by(system.operator, CANCELLING[one["type"]], {"workflow_id": one["id"]})
-        if one["triggered_at"] and one["type"] in CANCELLING
-        else system.by(system.operator, f"DELETE /workflows/{one['id']}")
-        for one in (system.rows(_OPEN, list(system.workflows)) if system.workflows else ())
-    ]
-    if system.ask_all(calls):
-        _await_none(system, _OPEN, list(system.workflows))
+def _end_workflows(system: Platform) -> None:
+    """Cancel the scenario's running workflows, discard its unsubmitted ones, and wait until none is in progress.
+
+    Error responses are ignored: they mean that the workflow has ended, or is about to.
+    """
+    if not system.workflows:
+        return
+    requests = []
+    for workflow in system.rows(_OPEN_WORKFLOWS_SQL, list(system.workflows)):
+        if workflow["triggered_at"] and workflow["type"] in CANCELLING:
+            requests.append(system.by(system.operator, CANCELLING[workflow["type"]], {"workflow_id": workflow["id"]}))
+        else:
+            requests.append(system.by(system.operator, f"DELETE /workflows/{workflow['id']}"))
+    if system.ask_all(requests):
+        _wait_for_no_rows(system, _OPEN_WORKFLOWS_SQL, list(system.workflows))
 
 
-def _remove_all(system: Platform, asked: str, finding: str) -> None:
-    calls = [system.by(system.operator, asked.format(one["id"])) for one in system.rows(finding, system.mark)]
-    for answer in system.ask_all(calls, _AT_ONCE):
-        if answer.json_field("error.code") != "being_deleted":
-            expect(answer, answered(200), "Something that the scenario has made cannot be removed")
-    if calls:
-        _await_none(system, finding, system.mark)
+def _remove_all(system: Platform, route: str, query: str) -> None:
+    """Call the removal route for each id that the SQL query returns, and wait until all are gone."""
+    requests = [system.by(system.operator, route.format(row["id"])) for row in system.rows(query, system.mark)]
+    for response in system.ask_all(requests, _CONCURRENT_REMOVALS):
+        if response.json_field("error.code") != "being_deleted":
+            expect(response, answered(200), "Some of the scenario's test data could not be removed")
+    if requests:
+        _wait_for_no_rows(system, query, system.mark)
 
 
-def _await_none(system: Platform, finding: str, value: str | Sequence[str]) -> None:
-    def look(_: Deadline) -> list[str]:
-        return [f"{one['id']} is still there" for one in system.rows(finding, value)]
+def _wait_for_no_rows(system: Platform, query: str, parameter: str | Sequence[str]) -> None:
+    """Wait until the SQL query returns no rows. Raise Broken on a timeout."""
 
-    reason = "Something that the scenario has made or begun does not go"
-    system.world.eventually(look, nothing_wrong("nothing left"), _REMOVED_S, reason, pause=often)
+    def describe_remaining(_: Deadline) -> list[str]:
+        return [f"{row['id']} is still there" for row in system.rows(query, parameter)]
+
+    reason = f"Some of the scenario's test data or workflows still exist {_REMOVAL_TIMEOUT_S:g} s after their removal"
+    system.world.eventually(describe_remaining, nothing_wrong("nothing left"), _REMOVAL_TIMEOUT_S, reason, pause=often)

@@ -18,13 +18,13 @@ from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.proof import seen
 from holdfast.plugin.faults import Permission
 
-_GETTING_S = 10.0  # seconds in which a lock is to be had, beside those for which it is held
-_HOLDERS = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND strpos(query, %s) > 0"
+_ACQUIRE_TIMEOUT_S = 10.0
+_FROM_LOCK_HOLDERS = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND strpos(query, %s) > 0"
 
 
 @dataclass(slots=True)
 class LockHeld:
-    """One statement takes a lock and sleeps: the database itself ends it, whatever becomes of the run."""
+    """A fault in which one SQL statement takes a lock and sleeps. The lock ends by itself, even if the run dies."""
 
     namespace: str
     target: str  # what is locked, in words
@@ -33,45 +33,51 @@ class LockHeld:
     locking: str  # in PL/pgSQL, such as LOCK TABLE orders
     seconds: float
     kind: str = field(default="lock-held", init=False)
-    _mark: str = field(
-        default_factory=lambda: f"holdfast-{secrets.token_hex(6)}", init=False
-    )  # identifies the statement
+    # Identifies the statement in pg_stat_activity.
+    _mark: str = field(default_factory=lambda: f"holdfast-{secrets.token_hex(6)}", init=False)
 
     def rights(self) -> Sequence[Permission]:
         return []
 
     def precheck(self, cluster: Cluster) -> str:
         del cluster
-        return f"{self._holders()} locks of the suite"
+        return f"this fault holds {self._count_lock_holders()} locks"
 
     def remedies(self) -> Sequence[Remedy]:
         return [ByItself(f"the lock ends after {self.seconds:g} s")]
 
     def inject(self, cluster: Cluster) -> None:
-        """Sends the statement, and does not wait for its end."""
+        """Start the locking statement in a background thread."""
         del cluster
-        threading.Thread(target=self._hold, daemon=True).start()
+        threading.Thread(target=self._hold_lock, daemon=True).start()
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The statement sleeps, so it has the lock."""
+        """Wait until the statement sleeps, which means that it holds the lock."""
         del cluster
-        seen(lambda _: self._holders(), equal_to(1), min(within, _GETTING_S), f"{self.target} must be locked")
+        seen(
+            lambda _: self._count_lock_holders(),
+            equal_to(1),
+            min(within, _ACQUIRE_TIMEOUT_S),
+            f"{self.target} must be locked",
+        )
         return f"{self.target} is locked"
 
     def revert(self, cluster: Cluster) -> None:
-        """Ends the statement, if it still sleeps."""
+        """Release the lock by cancelling the statement, if it is still sleeping."""
         del cluster
-        self.sql.ask(self.host, f"SELECT pg_cancel_backend(pid) {_HOLDERS}", [self._mark])
+        self.sql.ask(self.host, f"SELECT pg_cancel_backend(pid) {_FROM_LOCK_HOLDERS}", [self._mark])
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         del cluster
-        seen(lambda _: self._holders(), equal_to(0), within, f"{self.target} must be free again")
-        return f"{self.target} is free again"
+        seen(lambda _: self._count_lock_holders(), equal_to(0), within, f"{self.target} must be unlocked again")
+        return f"{self.target} is unlocked again"
 
-    def _hold(self) -> None:
+    def _hold_lock(self) -> None:
+        """Take the lock, and block until the time is over or the statement is cancelled."""
         statement = f"DO $$ BEGIN {self.locking}; PERFORM pg_sleep({self.seconds:g}); END $$ -- {self._mark}"
-        with contextlib.suppress(SqlError, ObserverError):  # whether it holds the lock is seen from outside
-            self.sql.ask(self.host, statement, within=self.seconds + _GETTING_S)
+        with contextlib.suppress(SqlError, ObserverError):  # verify_injected() detects a failure
+            self.sql.ask(self.host, statement, within=self.seconds + _ACQUIRE_TIMEOUT_S)
 
-    def _holders(self) -> int:
-        return int(self.sql.value(self.host, f"SELECT count(*) {_HOLDERS}", [self._mark]))
+    def _count_lock_holders(self) -> int:
+        """Return the number of database sessions that hold this fault's lock."""
+        return int(self.sql.value(self.host, f"SELECT count(*) {_FROM_LOCK_HOLDERS}", [self._mark]))

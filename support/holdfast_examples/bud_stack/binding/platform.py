@@ -1,4 +1,6 @@
-"""One scenario's view of the platform: its people, the ways to ask it, and what the scenario has ordered there."""
+"""One scenario's access to bud-stack: its users, the HTTP, SQL and Redis clients, and the workflows that it
+started.
+"""
 
 from __future__ import annotations
 
@@ -32,67 +34,72 @@ from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 
-# As profiles call them.
+# The workloads' names in a profile.
 APPLICATION, GATEWAY, CLUSTER_SERVICE = "application", "gateway", "cluster service"
 SIMULATOR, MODEL_SERVICE, USAGE_SERVICE = "simulator", "model service", "usage service"
 OF_APPLICATION, OF_CLUSTERS, OF_USAGE = "budapp", "budcluster", "budmetrics"  # the databases
-ANSWER_S = 12.0  # seconds for one answer: longer than any that is promised
-_PAGE = 100  # entries of the longest page of a list
-_OF_GATEWAY = "2"  # the cache's database with keys and routes
+ANSWER_S = 12.0  # the request timeout: longer than any promised response time
+_PAGE_SIZE = 100  # the API's maximum
+_GATEWAY_REDIS_DB = "2"  # holds the API keys and routes
 
 
 def new_password() -> str:
-    """One that keeps every rule, and is never shown."""
-    made = f"Aa1-{secrets.token_hex(8)}"
-    mask_secrets(made)
-    return made
+    """Return a random password that meets the platform's rules, and mask it in all output."""
+    password = f"Aa1-{secrets.token_hex(8)}"
+    mask_secrets(password)
+    return password
 
 
-def bearing(token: str, asked: str, body: Any = None) -> HttpRequest:
-    """A call such as "GET /users/me" with a session or a key; with none when that is empty."""
-    method, path = asked.split()
-    return HttpRequest(method, path, body, {"Authorization": token and f"Bearer {token}"})
+def bearing(token: str, route: str, body: Any = None) -> HttpRequest:
+    """Build a request for a route such as "GET /users/me", with this bearer token unless it is empty."""
+    method, path = route.split()
+    return HttpRequest(method, path, body, {"Authorization": f"Bearer {token}" if token else ""})
 
 
 class Platform(OnPostgresAndRedis):
-    """The system under test as one scenario uses it."""
+    """The bud-stack installation under test, with everything that one scenario has created on it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     version_setting = "SERVICE_VERSION"
-    calm_s = 0.5  # two looks: the removal of what the scenario has made follows, which takes seconds
+    calm_s = 0.5  # two polls suffice, because the removal of the test data follows and takes seconds
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
-        self.world, self.begun = world, time.monotonic()
-        self.people: list[Person] = []  # who have signed up; the first is "the customer"
-        self.account_ids: set[str] = set()  # of those, as far as asked for; a deleted account is not listed any more
+        self.world = world
+        self.begun = time.monotonic()
+        self.people: list[Person] = []  # everyone who has signed up; the first is "the customer"
+        self.account_ids: set[str] = set()  # kept for the clean-up, because the API does not list deleted accounts
         self.targets: list[Target] = []
-        self.ordered: list[Work] = []  # everything, in its order
-        self.current: Sequence[Work] = ()  # "the work"
-        self.workflows: set[str] = set()  # the ids of all that were begun
+        self.ordered: list[Work] = []  # all submitted workflows, the oldest first
+        self.current: Sequence[Work] = ()  # the workflows that steps call "the work"
+        self.workflows: set[str] = set()  # the ids of all workflows, submitted or not
         self.questions: list[Question] = []
-        self.meanwhile: list[Callable[[], object]] = []  # what goes on while somebody follows the work
+        self.meanwhile: list[Callable[[], object]] = []  # called each time that the workflows' progress is polled
 
     @cached_property
     def own(self) -> Own:
-        """What the profile says of this platform alone."""
+        """The bud-stack settings under the profile's key `own`."""
         return Own.model_validate(self.profile.own)
 
     @property
     def ready_page(self) -> str:  # type: ignore[override]
-        """See Installation."""
+        """The path of the application's readiness probe."""
         return self.profile.entry(self.application).health or "/readyz"
 
     def reason(self, text: str) -> RejectionReason:
-        """See Installation. Without the example's codes only the status is judged."""
-        known = UNAVAILABLE if text == UNAVAILABLE.text else super().reason(text)
+        """Return the expected error response for a reason in a feature, such as "the name is taken".
+
+        Without `own.refusal_codes`, only the HTTP status is checked.
+        """
+        reason = UNAVAILABLE if text == UNAVAILABLE.text else super().reason(text)
         if self.own.refusal_codes:
-            return known
-        return replace(known, json_fields={}, alternatives=[replace(one, json_fields={}) for one in known.alternatives])
+            return reason
+        alternatives = [replace(alternative, json_fields={}) for alternative in reason.alternatives]
+        return replace(reason, json_fields={}, alternatives=alternatives)
 
     @cached_property
     def mark(self) -> str:
-        """With which every name begins that the scenario gives; whatever has it is removed afterwards."""
+        """The prefix of every name that this scenario creates. Everything that has it is removed afterwards."""
         mark = f"hf-{self.run}-{secrets.token_hex(3)}"  # six digits: no two scenarios of a run share it
         self.register_removal(mark)
         return mark
@@ -102,179 +109,206 @@ class Platform(OnPostgresAndRedis):
         """Remove everything with this mark in its name when the scenario ends."""
 
     def unique(self) -> str:
-        """A name that nothing else has."""
+        """Return a new unique name that starts with the scenario's prefix."""
         return f"{self.mark}-{secrets.token_hex(3)}"
 
     # People
 
     def visitor(self) -> Person:
-        """Somebody who has not signed up yet."""
+        """Return a person with a unique email address, who has not signed up yet."""
         return Person(f"{self.unique()}@example.com", new_password())
 
     def new_customer(self) -> Person:
-        """Somebody who has. Raises Broken when that is refused."""
-        who = self.visitor()
-        expect(self.ask(self.from_anywhere("/auth/register", who.form)), answered(200), "A visitor could not sign up")
-        self.people.append(who)
-        return who
+        """Sign up a new person. Raise Broken if the platform rejects the sign-up."""
+        person = self.visitor()
+        expect(
+            self.ask(self.from_anywhere("/auth/register", person.form)), answered(200), "A visitor could not sign up"
+        )
+        self.people.append(person)
+        return person
 
     @property
     def customer(self) -> Person:
-        """The one of whom the scenario speaks."""
+        """The person whom the steps call "the customer", signed up on first use."""
         return self.people[0] if self.people else self.new_customer()
 
     @cached_property
     def operator(self) -> Person:
-        """The administrator of the profile."""
+        """The administrator whose credentials the profile gives."""
         return Person(self.own.operator.user, self.secret(self.own.operator.secret))
 
     def from_anywhere(self, path: str, body: Mapping[str, Any], address: str = "") -> HttpRequest:
-        """A call whose attempts are counted: from this address, or from one that nobody else has."""
+        """Build a POST to a rate-limited route, with `address` or else a unique IP address in X-Forwarded-For."""
         sender = address or self.new_address()
         return HttpRequest("POST", path, body, {"X-Forwarded-For": sender, "X-Entrance-Token": self._entrance_token})
 
     @staticmethod
     def new_address() -> str:
-        """One of those that are set aside for examples."""
+        """Return a random IPv6 address from the range that is reserved for documentation."""
         return "2001:db8::" + ":".join(secrets.token_hex(2) for _ in range(4))
 
-    def logging_in(self, who: Person, address: str = "", **otherwise: Any) -> HttpRequest:
-        """With the right password, unless something else is said."""
-        return self.from_anywhere("/auth/login", {"email": who.email, "password": who.password, **otherwise}, address)
+    def logging_in(self, person: Person, address: str = "", **overrides: Any) -> HttpRequest:
+        """Build this person's login request. `address` is the client IP, and `overrides` replace fields of
+        the body.
+        """
+        return self.from_anywhere(
+            "/auth/login", {"email": person.email, "password": person.password, **overrides}, address
+        )
 
-    def log_in(self, who: Person, **otherwise: Any) -> Mapping[str, Any]:
-        """A new session. Raises Broken when there is none."""
-        answer = self.ask(self.logging_in(who, **otherwise))
-        expect(answer, answered(200), "Somebody with the right password could not log in")
-        return dict(answer.json_field("token"))
+    def log_in(self, person: Person, **overrides: Any) -> Mapping[str, Any]:
+        """Log in, and return the new session's tokens. Raise Broken if the login fails."""
+        response = self.ask(self.logging_in(person, **overrides))
+        expect(response, answered(200), "Somebody with the right password could not log in")
+        return dict(response.json_field("token"))
 
-    def lasting(self, access: str) -> str:
-        """Access to the same session that outlasts the scenario, so that nobody has to renew it during a failure."""
-        return jwt.lasting(access, self.signing_key, self.cluster.now()) if self.signing_key else access
+    def lasting(self, access_token: str) -> str:
+        """Re-sign an access token so that it outlasts the scenario, and needs no refresh during a fault.
 
-    def by(self, who: Person, asked: str, body: Any = None) -> HttpRequest:
-        """A call such as "GET /users/me" of somebody who is logged in."""
-        who.access = who.access or self.lasting(self.log_in(who, remember_me=True)["access_token"])
-        return bearing(who.access, asked, body)
+        If the profile has no signing key, return the token unchanged.
+        """
+        return jwt.lasting(access_token, self.signing_key, self.cluster.now()) if self.signing_key else access_token
 
-    def id_of(self, who: Person) -> str:
-        """Of the account."""
-        found = str(self.do(who, "GET /users/me").json_field("user.id"))
-        self.account_ids |= {found} if who in self.people else set()
-        return found
+    def by(self, person: Person, route: str, body: Any = None) -> HttpRequest:
+        """Build a request for a route such as "GET /users/me" with this person's token, logging in first if needed."""
+        person.access = person.access or self.lasting(self.log_in(person, remember_me=True)["access_token"])
+        return bearing(person.access, route, body)
 
-    def project_of(self, who: Person) -> str:
-        """The id of the first one; never that of somebody else, whatever is shown. Raises Unknown without any."""
-        own, shown = self.id_of(who), (one["project"] for one in self.listed(who, "/projects/?", "projects"))
-        if (first := next((one["id"] for one in shown if one["created_by"] == own), None)) is None:
-            raise Unknown("a customer has no project to work with")
-        return str(first)
+    def id_of(self, person: Person) -> str:
+        """Fetch the id of this person's account, and remember it for the clean-up."""
+        account_id = str(self.do(person, "GET /users/me").json_field("user.id"))
+        if person in self.people:
+            self.account_ids.add(account_id)
+        return account_id
 
-    def new_key(self, who: Person) -> Mapping[str, Any]:
-        """Id and key of a new access key for the first project."""
-        wanted = {"name": self.unique(), "project_id": self.project_of(who)}
-        return dict(self.do(who, "POST /credentials/", wanted).json_field("result"))
+    def project_of(self, person: Person) -> str:
+        """Return the id of the first project that this person has created. Raise Unknown if there is none."""
+        account_id = self.id_of(person)
+        for entry in self.listed(person, "/projects/?", "projects"):
+            if entry["project"]["created_by"] == account_id:  # a faulty platform may list other people's projects
+                return str(entry["project"]["id"])
+        raise Unknown("the customer has no project, but the scenario needs one")
 
-    # Ways
+    def new_key(self, person: Person) -> Mapping[str, Any]:
+        """Create an API key for this person's first project. The result has the fields `id`, `key` and
+        `project_id`.
+        """
+        body = {"name": self.unique(), "project_id": self.project_of(person)}
+        return dict(self.do(person, "POST /credentials/", body).json_field("result"))
 
-    def ask(self, call: HttpRequest) -> HttpResponse:
-        """The application."""
-        return self.ask_all([call])[0]
+    # HTTP
 
-    def ask_all(self, calls: Sequence[HttpRequest], at_once: int = 0) -> list[HttpResponse]:
-        """The application, so many at the same time, or all. No credential in an answer is ever shown."""
-        answers = self.website.send_all(calls, at_once, ANSWER_S) if calls else []
-        for one in answers:
-            mask_secrets(one.json_field("result.key"))  # tokens are known by their form
-            self.workflows |= {one.json_field("workflow_id")} - {None}
-        return answers
+    def ask(self, request: HttpRequest) -> HttpResponse:
+        """Send one request to the application."""
+        return self.ask_all([request])[0]
 
-    def do(self, who: Person, asked: str, body: Any = None) -> HttpResponse:
-        """What the scenario builds on. Raises Broken when it is refused."""
-        return self.surely(self.by(who, asked, body))
+    def ask_all(self, requests: Sequence[HttpRequest], concurrency: int = 0) -> list[HttpResponse]:
+        """Send requests to the application, `concurrency` at a time, or all at once if that is 0.
 
-    def surely(self, call: HttpRequest) -> HttpResponse:
-        """The same of any call."""
-        answer = self.ask(call)
-        expect(answer, answered(200), "The platform has refused something that it should have done")
-        return answer
+        API keys in the responses are masked in all output, and workflow ids are remembered for the clean-up.
+        """
+        responses = self.website.send_all(requests, concurrency, ANSWER_S) if requests else []
+        for response in responses:
+            mask_secrets(response.json_field("result.key"))  # JWTs are masked anyway, by their pattern
+            if (workflow_id := response.json_field("workflow_id")) is not None:
+                self.workflows.add(workflow_id)
+        return responses
 
-    def listed(self, who: Person, path: str, name: str) -> Iterator[Any]:
-        """Every entry of a list, page after page; `path` ends in ? or &."""
-        page = 0
-        while entries := self.do(who, f"GET {path}limit={_PAGE}&page={(page := page + 1)}").json_field(name):
+    def do(self, person: Person, route: str, body: Any = None) -> HttpResponse:
+        """Call a route such as "GET /users/me" as this person. Raise Broken unless the status is 200."""
+        return self.surely(self.by(person, route, body))
+
+    def surely(self, request: HttpRequest) -> HttpResponse:
+        """Send a request to the application. Raise Broken unless the status is 200."""
+        response = self.ask(request)
+        expect(response, answered(200), "A valid request to the platform failed")
+        return response
+
+    def listed(self, person: Person, path: str, field: str) -> Iterator[Any]:
+        """Yield the entries of the JSON list `field` from all pages of `path`, which must end in "?" or "&"."""
+        page = 1
+        while entries := self.do(person, f"GET {path}limit={_PAGE_SIZE}&page={page}").json_field(field):
             yield from entries
-            if len(entries) < _PAGE:
+            if len(entries) < _PAGE_SIZE:
                 return
+            page += 1
 
     def accounts(self) -> list[Mapping[str, Any]]:
-        """Those of the scenario that are not deleted, as the operator sees them."""
-        shown = self.listed(self.operator, f"/users/?email={self.mark}&search=true&", "users")
-        return [one for one in shown if self.mark in one["email"].lower() and one["status"] != "deleted"]
+        """Return the scenario's accounts that are not deleted, as the API lists them for the operator."""
+        users = self.listed(self.operator, f"/users/?email={self.mark}&search=true&", "users")
+        return [user for user in users if self.mark in user["email"].lower() and user["status"] != "deleted"]
 
-    def everywhere(self, part: str, calls: Sequence[HttpRequest]) -> list[HttpResponse]:
-        """Each call at each instance of a part. Raises Unknown when none is ready."""
-        if not (pods := self.parts.ready_pods(part)):
-            raise Unknown(f"no instance of the {part} is ready")
-        return [answer for pod in pods for answer in self.instance(pod, part).send_all(calls, 1, ANSWER_S)]
+    def everywhere(self, workload: str, requests: Sequence[HttpRequest]) -> list[HttpResponse]:
+        """Send each request directly to each ready pod of a workload. Raise Unknown if no pod is ready."""
+        if not (pods := self.parts.ready_pods(workload)):
+            raise Unknown(f"no pod of the {workload} is ready")
+        responses: list[HttpResponse] = []
+        for pod in pods:
+            responses += self.instance(pod, workload).send_all(requests, 1, ANSWER_S)
+        return responses
 
-    def inside(self, part: str) -> HttpClient:
-        """To a service as the other services reach it."""
+    def inside(self, workload: str) -> HttpClient:
+        """Return a client that reaches a service as the other services do: through the fault proxy, if
+        there is one.
+        """
         proxy = self.profile.fault_proxy
-        if proxy is None or part not in proxy.routes:
-            return self.service(part)
-        base = f"http://{proxy.service}.{self.namespace}:{proxy.routes[part]}"
+        if proxy is None or workload not in proxy.routes:
+            return self.service(workload)
+        base = f"http://{proxy.service}.{self.namespace}:{proxy.routes[workload]}"
         return HttpClient(self.observer, base, proxy.service, self.run)
 
-    def as_service(self, call: HttpRequest) -> HttpRequest:
-        """The same with the credential of the services."""
+    def as_service(self, request: HttpRequest) -> HttpRequest:
+        """Return a copy of the request with the token that the services use to authenticate to each other."""
         demand_open(self.profile, "internal_routes")
-        return replace(call, headers={**call.headers, "X-App-Api-Token": self.secret(self.own.service_token)})
+        return replace(request, headers={**request.headers, "X-App-Api-Token": self.secret(self.own.service_token)})
 
     # Stores
 
     def rows(self, statement: str, *values: Any, database: str = OF_APPLICATION) -> list[Row]:
-        """What a database says."""
+        """Run an SQL query on the primary with the profile's read-only account, and return the rows."""
         demand_open(self.profile, "platform_tables")
         reader = stores.sql_client(self, *self._reader_login, database)
         return reader.ask(self.database.leader_address, statement, values)
 
     def meddler(self, database: str) -> SqlClient:
-        """May hold locks there."""
+        """Return an SQL client for `own.fault_account`, which may hold locks and expire API keys."""
         demand_open(self.profile, "platform_tables", "fault_account")
         assert self.own.fault_account is not None
         account = self.own.fault_account
         return stores.sql_client(self, account.user, self.secret(account.secret), database)
 
     def in_cache(self, *commands: Sequence[str]) -> list[Any]:
-        """What the cache answers. Raises ObserverError when it does not."""
+        """Run Redis commands, and return their replies. Raise ObserverError if Redis does not respond."""
         entry = self.cache.entry
         host = f"{next(iter(entry.services))}.{self.namespace}"
         return self.observer.ask_redis(host, entry.port, self.cache.password, commands)
 
     def of_gateway(self, pattern: str) -> Mapping[str, str]:
-        """The keys or routes that the gateway finds in the cache under such names."""
-        names = self.in_cache(["SELECT", _OF_GATEWAY], ["KEYS", pattern])[1]
-        values = self.in_cache(["SELECT", _OF_GATEWAY], ["MGET", *names])[1] if names else []
+        """Return the gateway's API keys and routes from Redis, as key -> JSON text, for keys that match the
+        pattern.
+        """
+        names = self.in_cache(["SELECT", _GATEWAY_REDIS_DB], ["KEYS", pattern])[1]
+        values = self.in_cache(["SELECT", _GATEWAY_REDIS_DB], ["MGET", *names])[1] if names else []
         return {name: value for name, value in zip(names, values, strict=True) if value}
 
     @cached_property
     def _reader_login(self) -> tuple[str, str]:
+        """The user name and password of the profile's database account."""
         account = self.profile.section("database")[self.database.name].account
         return account.user, self.secret(account.secret)
 
     @cached_property
     def _entrance_token(self) -> str:
+        """The token that makes the application trust X-Forwarded-For, as it does from an ingress."""
         return self.secret(self.own.entrance_token)
 
     @cached_property
     def signing_key(self) -> str:
-        """The private key of the sessions; empty where the suite has it not."""
+        """The private key that signs session tokens, or "" if the profile does not give it."""
         return self.secret(self.own.signing_key)
 
 
 def platform_of(world: World) -> Platform:
-    """The platform as this scenario uses it."""
+    """Return the scenario's bud-stack installation. Raise Unknown if the profile describes another system."""
     if not isinstance(world.installation, Platform):
-        raise Unknown(f"{world.installation.profile.title} is no platform for models")
+        raise Unknown(f"this step needs bud-stack, but the profile describes {world.installation.profile.title}")
     return world.installation

@@ -1,4 +1,4 @@
-"""How the platform refuses what it must not or cannot do, by the reasons that the features name."""
+"""The HTTP statuses and error codes for each reason of rejection that the features name."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from holdfast.plugin.checks import RejectionReason
 
 
 def _reason(text: str, **statuses: int) -> RejectionReason:
-    """The platform's words for it, each with its status."""
+    """Define a reason for rejection. Each keyword is an error code that stands for it, with its HTTP status."""
     first, *others = (RejectionReason(text, status, {"error.code": code}) for code, status in statuses.items())
     return RejectionReason(text, first.status, first.json_fields, alternatives=others)
 
@@ -17,13 +17,13 @@ TAKEN = _reason("the name is taken", name_taken=400, email_taken=400)
 NO_SESSION = _reason("nobody is logged in", no_session=401, session_ended=401)
 TOO_MANY = _reason("there were too many attempts", too_many_attempts=429)
 UNAVAILABLE = _reason("the cluster is not available", cluster_unavailable=400)
-_AWAY = {
+_INTERNAL_SERVICES = {
     "cluster service": "budcluster",
     "simulator": "budsim",
     "model service": "budmodel",
     "usage service": "budmetrics",
 }
-_ALL = (
+_ALL_REASONS = (
     TAKEN,
     NO_SESSION,
     TOO_MANY,
@@ -47,6 +47,6 @@ _ALL = (
         model_error=502,
         model_timeout=504,
     ),
-    *(_reason(f"the {part} is away", **{f"{name}_unavailable": 503}) for part, name in _AWAY.items()),
+    *(_reason(f"the {part} is away", **{f"{name}_unavailable": 503}) for part, name in _INTERNAL_SERVICES.items()),
 )
-REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL_REASONS}

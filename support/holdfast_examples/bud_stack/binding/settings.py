@@ -1,4 +1,4 @@
-"""What only the promises of the platform for models need of a profile (key `own`)."""
+"""The bud-stack settings under a profile's key `own`."""
 
 from __future__ import annotations
 
@@ -6,99 +6,100 @@ from pydantic import Field, model_validator
 
 from holdfast.plugin.system import Account, Section
 
-_PLACE = r"^([^/]+/[^/]+)?$"
-_KEYS = {"internal_routes": "service_token", "platform_tables": "schemas"}
+_REFERENCE_PATTERN = r"^([^/]+/[^/]+)?$"
+_REQUIRED_KEYS = {"internal_routes": "service_token", "platform_tables": "schemas"}
 
 
 class Sessions(Section):
-    """How long they last, in seconds."""
+    """The lifetimes of tokens and sessions, in seconds."""
 
     access: int
-    """until access has to be renewed"""
+    """the lifetime of an access token"""
     session: int
-    """until people have to log in again"""
+    """the time until a user has to log in again"""
     remembered: int
-    """the same for those who asked to be remembered"""
+    """the time until a user who chose "remember me" has to log in again"""
 
 
 class Rate(Section):
-    """So many attempts in so many seconds."""
+    """A rate limit."""
 
     attempts: int = Field(ge=1)
-    """how many pass"""
+    """the number of attempts that are allowed"""
     seconds: int = Field(ge=1)
-    """for how long further ones are refused"""
+    """for how long further attempts are rejected"""
 
 
 class Protection(Section):
-    """What slows down whoever guesses."""
+    """The platform's protection against brute-force attacks."""
 
     login: Rate
-    """log-ins from one address"""
+    """the limit on logins from one IP address"""
     sign_up: Rate
-    """sign-ups from one address"""
+    """the limit on sign-ups from one IP address"""
     renewal: Rate
-    """renewals from one address"""
+    """the limit on token refreshes from one IP address"""
     lock: Rate
-    """wrong passwords after which an account is locked"""
+    """the number of wrong passwords that locks an account, and for how long"""
     code_s: int
-    """seconds for which a mailed code is valid"""
+    """the lifetime of a password reset code, in seconds"""
 
 
 class Dapr(Section):
-    """The sidecars."""
+    """The expected configuration of the Dapr sidecars."""
 
     workloads: list[str] = Field(min_length=1)
-    """the entries whose instances have one"""
+    """the profile's workloads whose pods have a sidecar"""
     port: int = 3501
-    """where each tells how it is"""
+    """the sidecar's public port, which serves health and metadata"""
     own_port: int = 3500
-    """where its own program asks it"""
+    """the sidecar's API port on localhost"""
     components: dict[str, str]
-    """name -> type of everything that each must have loaded"""
+    """name -> type of the components that each sidecar must have loaded"""
     topics: list[str]
-    """what they subscribe to, all of them together"""
+    """all topics that any of the sidecars subscribes to"""
 
 
 class Own(Section):
-    """How one installation of the platform for models differs from another."""
+    """The settings of one bud-stack installation."""
 
     operator: Account
-    """an administrator: `user` is the address, `secret` has the password"""
-    service_token: str = Field("", pattern=_PLACE)
-    """<secret>/<key> of the credential by which the services know each other"""
-    entrance_token: str = Field("", pattern=_PLACE)
-    """<secret>/<key> of what lets the suite name a sender address, as an entrance does; empty: nothing is needed"""
-    signing_key: str = Field("", pattern=_PLACE)
-    """<secret>/<key> of the private key that signs sessions; empty: access lasts longer than any scenario anyway"""
+    """an administrator: `user` is the email address, and `secret` holds the password"""
+    service_token: str = Field("", pattern=_REFERENCE_PATTERN)
+    """<secret>/<key> of the token with which the services authenticate to each other"""
+    entrance_token: str = Field("", pattern=_REFERENCE_PATTERN)
+    """<secret>/<key> of the ingress's token, which lets holdfast set X-Forwarded-For; empty if none is needed"""
+    signing_key: str = Field("", pattern=_REFERENCE_PATTERN)
+    """<secret>/<key> of the private key that signs tokens; empty if access tokens outlast any scenario anyway"""
     sessions: Sessions
-    """seconds that `access`, a `session` and a `remembered` one last"""
+    """the lifetimes in seconds of an `access` token, a `session`, and a `remembered` session"""
     protection: Protection
-    """`attempts` and `seconds` of `login`, `sign_up`, `renewal` and `lock`; seconds of a mailed code, `code_s`"""
+    """`attempts` and `seconds` for `login`, `sign_up`, `renewal` and `lock`; `code_s` is a reset code's lifetime"""
     schemas: dict[str, str] = {}  # noqa: RUF012 (pydantic copies defaults)
     """each database -> the version of its newest migration"""
     clusters: bool = False
-    """whether the suite may make namespaces, and give them to the platform as clusters"""
+    """whether holdfast may create namespaces, and register them with the platform as clusters"""
     empty_cache: bool = False
     """whether the cache may be emptied"""
     fault_account: Account | None = None
-    """an account of the database that may hold a lock on workflows and usage, and let a key expire"""
+    """a database account that may lock the workflow and usage tables, and expire an API key"""
     dapr: Dapr | None = None
-    """the sidecars of Dapr: `workloads` that have one, their `components` by name and type, `topics`, and `port`"""
+    """the Dapr sidecars: the `workloads` that have one, their `components` by name and type, `topics`, and `port`"""
     platform_tables: bool = True
     """whether the databases have the example's tables, such as account, workflow_event and schema_migrations"""
     example_models: bool = True
     """whether the catalogue has the example's models, bud/echo-* and ref/*, and shows them at /model-info/catalogue"""
     redis_streams: bool = True
-    """whether mails and messages of progress lie in the example's streams in the cache"""
+    """whether emails and progress messages are in the example's Redis streams"""
     internal_routes: bool = True
     """whether the services call each other by the example's routes, with X-App-Api-Token"""
     refusal_codes: bool = True
-    """whether refusals have the example's `error.code`"""
+    """whether error responses have the example's `error.code`"""
 
     @model_validator(mode="after")
-    def _open_doors_have_their_keys(self) -> Own:
-        for door, key in _KEYS.items():
-            if getattr(self, door) and key not in self.model_fields_set:
-                raise ValueError(f"`{door}` is true, which needs `{key}`: add it, or set `{door}: false`")
+    def _check_required_keys(self) -> Own:
+        """Reject a profile that enables an option without the key that the option needs."""
+        for option, key in _REQUIRED_KEYS.items():
+            if getattr(self, option) and key not in self.model_fields_set:
+                raise ValueError(f"`{option}` is true, which needs `{key}`: add it, or set `{option}: false`")
         return self

@@ -1,4 +1,4 @@
-"""The sidecars of Dapr, where a platform has them: what each says of itself, and whether they share stored values."""
+"""Checks the Dapr sidecars: their health, their components, and whether they share a state store."""
 
 from __future__ import annotations
 
@@ -13,21 +13,21 @@ from holdfast.plugin.checks import Inspection, TimedResponses
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.settings import Dapr
 
-_HEALTHY = 204
-_KEPT_S = "60"  # after which a stored value goes by itself
-# A sidecar keeps values only for the program beside it. Arguments: an address, and a body if there is one.
-_BESIDE = """
+_HEALTHY_STATUS = 204
+_TEST_VALUE_TTL_S = "60"
+# Runs in the pod, because a sidecar serves its state API only on localhost. Arguments: a URL, and a body or "".
+_HTTP_REQUEST_SCRIPT = """
 import sys, urllib.error, urllib.request
-asked = urllib.request.Request(sys.argv[1], sys.argv[2].encode() or None, {"content-type": "application/json"})
+request = urllib.request.Request(sys.argv[1], sys.argv[2].encode() or None, {"content-type": "application/json"})
 try:
-    print(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(asked, timeout=3).read().decode())
-except urllib.error.HTTPError as refusal:
-    print(refusal.read().decode())
+    print(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=3).read().decode())
+except urllib.error.HTTPError as error:
+    print(error.read().decode())
 """
 
 
 class _Reply(Protocol):
-    """What is used of a result of `observer.ask_http`."""
+    """The members of a response from `observer.ask_http` that this module uses."""
 
     @property
     def status(self) -> int: ...
@@ -43,74 +43,86 @@ class _Reply(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Sidecar:
-    """What one of them has answered."""
+    """The responses of one Dapr sidecar."""
 
     health: _Reply
     metadata: _Reply
-    shares: bool  # whether it has the value that was stored through the first
+    shares: bool  # whether it can read the value that was stored through the first sidecar
 
 
 @dataclass(frozen=True, slots=True)
 class Sidecars(Inspection, TimedResponses):
-    """All of them, by the names of their pods."""
+    """The responses of all Dapr sidecars by pod name, and the configuration that the profile expects."""
 
-    mismatch_headline: ClassVar[str] = "A sidecar is not as agreed"
+    mismatch_headline: ClassVar[str] = "A Dapr sidecar is unhealthy, or not configured as the profile says"
     agreed: Dapr
     seen: Mapping[str, Sidecar]
-    refusal: str = ""  # with which the first has not stored the value
+    refusal: str = ""  # the error, if the first sidecar failed to store the test value
 
     def differences(self) -> Sequence[str]:
-        """See Inspection."""
-        told = [one.metadata.json() or {} for one in self.seen.values()]
-        topics = sorted({one["topic"] for metadata in told for one in metadata.get("subscriptions", ())})
-        found = [f"the store for values has refused to keep one: {self.refusal}"] if self.refusal else []
-        found += [f"{name} {text}" for name, one in self.seen.items() for text in self._wrong(one)]
-        return found + ([f"they subscribe to {format_value(topics)}"] if topics != sorted(self.agreed.topics) else [])
+        """Describe how the sidecars' health, components, state and subscriptions differ from what is expected."""
+        problems = []
+        if self.refusal:
+            problems.append(f"the state store rejected a test value: {self.refusal}")
+        topics: set[str] = set()
+        for pod, sidecar in self.seen.items():
+            metadata = sidecar.metadata.json() or {}
+            topics.update(subscription["topic"] for subscription in metadata.get("subscriptions", ()))
+            problems += [f"{pod} {problem}" for problem in self._check_sidecar(sidecar)]
+        actual, expected = sorted(topics), sorted(self.agreed.topics)
+        if actual != expected:
+            problems.append(f"the sidecars subscribe to {format_value(actual)} instead of {format_value(expected)}")
+        return problems
 
-    def _wrong(self, one: Sidecar) -> Iterator[str]:
-        if one.health.status != _HEALTHY:
-            yield f"is not healthy: {one.health.status or one.health.error}"
-        loaded = {part["name"]: part["type"] for part in (one.metadata.json() or {}).get("components", ())}
+    def _check_sidecar(self, sidecar: Sidecar) -> Iterator[str]:
+        """Yield the problems of one sidecar, each as a phrase to follow its pod's name."""
+        if sidecar.health.status != _HEALTHY_STATUS:
+            yield f"is not healthy: {sidecar.health.status or sidecar.health.error}"
+        metadata = sidecar.metadata.json() or {}
+        loaded = {component["name"]: component["type"] for component in metadata.get("components", ())}
         if loaded != self.agreed.components:
             yield f"has loaded {format_value(loaded)} instead of {format_value(self.agreed.components)}"
-        if not one.shares:
-            yield "shares nothing: a value stored through one sidecar cannot be read through another"
+        if not sidecar.shares:
+            yield "does not share its state: a value stored through one sidecar cannot be read through another"
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """See Answers."""
-        slowest = {name: max(one.health.duration, one.metadata.duration) for name, one in self.seen.items()}
-        return [f"{name} took {seconds:.1f} s" for name, seconds in slowest.items() if seconds > limit]
+        """Describe each sidecar that took longer than `limit` seconds to respond."""
+        slowest = {pod: max(sidecar.health.duration, sidecar.metadata.duration) for pod, sidecar in self.seen.items()}
+        return [f"{pod} took {seconds:.1f} s" for pod, seconds in slowest.items() if seconds > limit]
 
 
-def _beside(system: Platform, part: str, pod: Pod, url: str, body: str = "") -> str:
-    command, container = ["python3", "-c", _BESIDE, url, body], system.profile.entry(part).container
+def _request_from_pod(system: Platform, workload: str, pod: Pod, url: str, body: str = "") -> str:
+    """Send an HTTP request from inside the pod, and return the response's body. It is a POST if there is a body."""
+    command = ["python3", "-c", _HTTP_REQUEST_SCRIPT, url, body]
+    container = system.profile.entry(workload).container
     return system.cluster.exec(system.namespace, pod.name, command, container=container).stdout
 
 
 def look_up(world: World) -> Sidecars:
-    """Raises Unknown when the profile names none, or no store for values, or when there are not two of them."""
+    """Store a test value through one Dapr sidecar, and query all of them for it and for their health and metadata.
+
+    Raise Unknown unless the profile names a state store, and at least two pods have a sidecar.
+    """
     system = platform_of(world)
-    agreed = system.own.dapr
-    stores = [name for name, kind in (agreed.components if agreed else {}).items() if kind.startswith("state.")]
-    pods = [
-        (part, pod)
-        for part in (agreed.workloads if agreed else ())
-        for pod in system.parts.pods(part)
-        if not pod.leaving
-    ]
-    if agreed is None or not stores or len(pods) < 2:
-        raise Unknown("there are no two sidecars with a store for values")
-    state, key, value = (
-        f"http://127.0.0.1:{agreed.own_port}/v1.0/state/{stores[0]}",
-        f"hf-{secrets.token_hex(6)}",
-        secrets.token_hex(6),
-    )
-    kept = [{"key": key, "value": value, "metadata": {"ttlInSeconds": _KEPT_S}}]
-    refusal = _beside(system, *pods[0], state, json.dumps(kept)).strip()
-    seen = {}
-    for part, pod in pods:
-        health, metadata = (
-            system.observer.ask_http(f"http://{pod.ip}:{agreed.port}/v1.0/{page}") for page in ("healthz", "metadata")
-        )
-        seen[pod.name] = Sidecar(health, metadata, value in _beside(system, part, pod, f"{state}/{key}"))
-    return Sidecars(agreed, seen, refusal)
+    dapr = system.own.dapr
+    if dapr is None:
+        raise Unknown("the profile describes no Dapr sidecars: add `own.dapr`")
+    stores = [name for name, kind in dapr.components.items() if kind.startswith("state.")]
+    pods = []
+    for workload in dapr.workloads:
+        pods += [(workload, pod) for pod in system.parts.pods(workload) if not pod.leaving]
+    if not stores or len(pods) < 2:
+        raise Unknown("this check needs a state store in `own.dapr.components`, and two pods with a Dapr sidecar")
+
+    state_url = f"http://127.0.0.1:{dapr.own_port}/v1.0/state/{stores[0]}"
+    key = f"hf-{secrets.token_hex(6)}"
+    value = secrets.token_hex(6)
+    entries = [{"key": key, "value": value, "metadata": {"ttlInSeconds": _TEST_VALUE_TTL_S}}]
+    store_error = _request_from_pod(system, *pods[0], state_url, json.dumps(entries)).strip()
+    sidecars = {}
+    for workload, pod in pods:
+        health = system.observer.ask_http(f"http://{pod.ip}:{dapr.port}/v1.0/healthz")
+        metadata = system.observer.ask_http(f"http://{pod.ip}:{dapr.port}/v1.0/metadata")
+        shares_state = value in _request_from_pod(system, workload, pod, f"{state_url}/{key}")
+        sidecars[pod.name] = Sidecar(health, metadata, shares_state)
+    return Sidecars(dapr, sidecars, store_error)

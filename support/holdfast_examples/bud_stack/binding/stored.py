@@ -1,4 +1,4 @@
-"""Everything that the platform keeps of one scenario: rows, routes, and objects in its clusters."""
+"""Detects changes to a scenario's data on the platform: database rows, gateway routes and Kubernetes objects."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from holdfast_examples.bud_stack.binding.checks import Complaints
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.common.binding.doors import demand_open
 
-# Without what changes by itself, and without what must not be shown.
-_ROWS = """
+# Leaves out secrets, and the columns that change by themselves.
+_SNAPSHOT_SQL = """
 WITH mark AS (SELECT %s::text AS text),
   people AS (SELECT account.* FROM account, mark WHERE strpos(lower(email), text) > 0),
   projects AS (SELECT * FROM project WHERE created_by IN (SELECT id FROM people)),
@@ -27,46 +27,65 @@ UNION ALL SELECT 'model ' || model::text FROM model, mark
 UNION ALL SELECT 'workflow ' || (id, status, current_step, reason, triggered_at, cancelled_at, steps, inputs)::text
   FROM workflow WHERE id = ANY(%s::uuid[])
 """
-_OF_ACCOUNTS = ("id", "email", "name", "role", "user_type", "status")
+_ACCOUNT_FIELDS = ("id", "email", "name", "role", "user_type", "status")
 
 
-def _everything(system: Platform, workflows: Collection[str]) -> set[str]:
-    rows = {str(one["row"]) for one in system.rows(_ROWS, system.mark, list(workflows))}
+def _full_snapshot(system: Platform, workflows: Collection[str]) -> set[str]:
+    """Return one line of text for each of the scenario's database rows, gateway routes and Kubernetes objects."""
+    lines = {str(row["row"]) for row in system.rows(_SNAPSHOT_SQL, system.mark, list(workflows))}
     if not system.targets:
-        return rows
-    routes = {f"route {name}" for name, text in system.of_gateway("model_table:*").items() if system.mark in text}
-    return rows | routes | {name for target in system.targets for name in target.objects()}
+        return lines
+    lines.update(f"route {name}" for name, text in system.of_gateway("model_table:*").items() if system.mark in text)
+    for target in system.targets:
+        lines.update(target.objects())
+    return lines
 
 
 def watch(system: Platform) -> Complaints:
-    """What will be stored otherwise than it is now. Without the tables, whoever asks for it is skipped."""
+    """Take a snapshot of the scenario's data, and return a function that describes what has changed since.
+
+    Without `own.platform_tables`, calling that function skips the scenario.
+    """
     if not system.own.platform_tables:
-        return lambda: _unseen(system)
+        return lambda: _skip_without_tables(system)
     workflows = set(system.workflows)
-    return _changes(lambda: _everything(system, workflows))
+    return _track_changes(lambda: _full_snapshot(system, workflows))
 
 
 def watch_accounts(system: Platform) -> Complaints:
-    """The same where only accounts and the customer's projects can change: these the platform shows, too."""
-    return watch(system) if system.own.platform_tables else _changes(lambda: _shown(system))
+    """Return a function that describes later changes, for requests that can only affect accounts and projects.
+
+    The API lists these, so it also works without `own.platform_tables`.
+    """
+    return watch(system) if system.own.platform_tables else _track_changes(lambda: _api_snapshot(system))
 
 
-def _shown(system: Platform) -> set[str]:
+def _api_snapshot(system: Platform) -> set[str]:
+    """Return one line of text for each of the scenario's accounts and the customer's projects, as the API
+    lists them.
+    """
     projects = system.listed(system.customer, "/projects/?", "projects") if system.people else ()
-    accounts = {f"account {[one.get(name) for name in _OF_ACCOUNTS]}" for one in system.accounts()}
-    return accounts | {f"project {one['project']['name']}" for one in projects}
+    lines = set()
+    for account in system.accounts():
+        values = [account.get(name) for name in _ACCOUNT_FIELDS]
+        lines.add(f"account {values}")
+    return lines | {f"project {entry['project']['name']}" for entry in projects}
 
 
-def _unseen(system: Platform) -> list[str]:
+def _skip_without_tables(system: Platform) -> list[str]:
+    """Raise Skipped, because changes cannot be detected without `own.platform_tables`."""
     demand_open(system.profile, "platform_tables")
     return []
 
 
-def _changes(look: Callable[[], set[str]]) -> Complaints:
-    before = look()
+def _track_changes(take_snapshot: Callable[[], set[str]]) -> Complaints:
+    """Take a snapshot now, and return a function that lists the lines that have appeared or disappeared since."""
+    before = take_snapshot()
 
-    def changes() -> list[str]:
-        now = look()
-        return [*(f"now: {one}" for one in sorted(now - before)), *(f"before: {one}" for one in sorted(before - now))]
+    def describe_changes() -> list[str]:
+        now = take_snapshot()
+        added = [f"now: {line}" for line in sorted(now - before)]
+        removed = [f"before: {line}" for line in sorted(before - now)]
+        return added + removed
 
-    return changes
+    return describe_changes

@@ -1,4 +1,4 @@
-"""What holdfast needs to know of bud-stack."""
+"""Registers bud-stack's settings, vocabulary, fault targets and steps with holdfast."""
 
 from __future__ import annotations
 

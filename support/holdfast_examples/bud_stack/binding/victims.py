@@ -1,4 +1,4 @@
-"""What can be hit on purpose on this platform alone."""
+"""The fault targets that only bud-stack has."""
 
 from __future__ import annotations
 
@@ -14,49 +14,56 @@ from holdfast_examples.bud_stack.binding.work import progress, troubles
 from holdfast_examples.common.binding import shared_faults
 
 
-def _locked(name: str, database: str, locking: Callable[[Platform], str]) -> Victim:
+def _lockable_victim(name: str, database: str, build_statement: Callable[[Platform], str]) -> Victim:
+    """Define a fault target that a step can lock in the database. `build_statement` returns the locking SQL."""
     hit = Hit(Means("SQL (holds a lock)", ("lock-held",)), Whom.PRIMARY, store("database"))
-    return Victim(name, troubles={"is locked": run(_lock, name, database, locking).hitting(hit)})
+    return Victim(name, troubles={"is locked": run(_hold_lock, name, database, build_statement).hitting(hit)})
 
 
-def _lock(world: World, name: str, database: str, locking: Callable[[Platform], str], seconds: float) -> None:
+def _hold_lock(
+    world: World, name: str, database: str, build_statement: Callable[[Platform], str], seconds: float
+) -> None:
+    """Inject a fault that holds a database lock for this many seconds."""
     system = platform_of(world)
     sql, host = system.meddler(database), system.database.leader_address
-    inject(world, LockHeld(system.namespace, name, sql, host, locking(system), seconds))
+    inject(world, LockHeld(system.namespace, name, sql, host, build_statement(system), seconds))
 
 
-def _row_of_work(system: Platform) -> str:
+def _lock_workflow_sql(system: Platform) -> str:
+    """Return the PL/pgSQL statement that locks the current workflow's row."""
     return f"PERFORM FROM workflow WHERE id = '{progress.the_work(system)[0].id}' FOR UPDATE"
 
 
-def _empty(world: World) -> None:
+def _empty_cache(world: World) -> None:
+    """Inject a fault that deletes every key in Redis."""
     cache = platform_of(world).cache
     (pod,) = cache.ready_pods()
     flush = CacheFlushed(cache.system.namespace, pod.name, partial(cache.ask_server, pod))
     ScenarioFaults(world).end(inject(world, flush))
 
 
-def _restart_all(world: World) -> None:
-    """Whatever a service had only in mind is gone afterwards."""
+def _restart_all_services(world: World) -> None:
+    """Kill the pods of every service, so that all state that was only in memory is lost."""
     services = [world.the(Workload, name) for name in world.installation.profile.workloads]
     shared_faults.kill_all_pods(world, services)
 
 
-def _in_own_namespace(mechanism: str, target: str) -> Hit:
+def _hit_in_test_namespace(mechanism: str, target: str) -> Hit:
+    """Declare that a fault affects only `target`, in a namespace that the scenario has created."""
     return Hit(Means(mechanism), Whom.OTHER, target=f"{target}, in a namespace that the scenario has made")
 
 
 _FLUSHED = Hit(Means("store command (FLUSHALL)", ("cache-emptied",)), Whom.ONE, store("cache"))
 _RESTARTED = Hit(means.KILL, Whom.IN_TURN, lambda system: list(system.profile.workloads))
-_KILL = run(troubles.kill_instance).hitting(_in_own_namespace(means.KILL.mechanism, "one pod of the model"))
-_DELETE = run(troubles.delete_workload).hitting(_in_own_namespace("API (delete)", "the Deployment of the model"))
-_LOCK_OUT = run(troubles.lock_out).hitting(_in_own_namespace("API (delete)", "the platform's RoleBinding"))
+_KILL = run(troubles.kill_instance).hitting(_hit_in_test_namespace(means.KILL.mechanism, "one pod of the model"))
+_DELETE = run(troubles.delete_workload).hitting(_hit_in_test_namespace("API (delete)", "the Deployment of the model"))
+_LOCK_OUT = run(troubles.lock_out).hitting(_hit_in_test_namespace("API (delete)", "the platform's RoleBinding"))
 
 OWN = [
-    _locked("the record of the work", OF_APPLICATION, _row_of_work),
-    _locked("the table of usage", OF_USAGE, lambda _: "LOCK TABLE inference_fact"),
-    Victim("the whole cache", {"is emptied": run(_empty).hitting(_FLUSHED)}),
-    Victim("every service", {"is restarted": run(_restart_all).hitting(_RESTARTED)}),
+    _lockable_victim("the record of the work", OF_APPLICATION, _lock_workflow_sql),
+    _lockable_victim("the table of usage", OF_USAGE, lambda _: "LOCK TABLE inference_fact"),
+    Victim("the whole cache", {"is emptied": run(_empty_cache).hitting(_FLUSHED)}),
+    Victim("every service", {"is restarted": run(_restart_all_services).hitting(_RESTARTED)}),
     Victim("an instance of the model", {"is killed without warning": _KILL}),
     Victim("the model", {"is deleted from its cluster": _DELETE}),
     Victim(

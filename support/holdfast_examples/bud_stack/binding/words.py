@@ -1,4 +1,4 @@
-"""What only the features of the platform for models say: for each kind of gap the words, and what they stand for."""
+"""The vocabulary of bud-stack's features: the phrases of each step parameter type, and what they stand for."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast_examples.bud_stack.binding.work import (
     troubles,
 )
 
-# Words that stand for themselves are listed without a meaning.
+# Where a type has a list instead of a mapping, the step receives the phrase itself.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subject": {"the health of the platform": health.look_up},
     "Subjects": {"the sidecars": sidecars.look_up},

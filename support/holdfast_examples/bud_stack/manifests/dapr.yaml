@@ -1,4 +1,4 @@
-# What the sidecars of Dapr load.
+# The components and configuration of the Dapr sidecars.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -18,8 +18,8 @@ data:
         - {name: consumerID, value: budapp}
         - {name: concurrency, value: "1"}            # so that steps are shown in their order
         - {name: maxLenApprox, value: "20000"}       # entries of a stream
-        - {name: processingTimeout, value: 5s}       # after which a message that nobody has confirmed comes again
-        - {name: redeliverInterval, value: "2000"}   # milliseconds; "2s" is passed over in silence
+        - {name: processingTimeout, value: 5s}       # after which an unacknowledged message is delivered again
+        - {name: redeliverInterval, value: "2000"}   # milliseconds; "2s" would be silently ignored
   state.yaml: |
     apiVersion: dapr.io/v1alpha1
     kind: Component
@@ -36,4 +36,4 @@ data:
     kind: Configuration
     metadata: {name: sidecar}
     spec:
-      nameResolution: {component: kubernetes}        # the default, mdns, talks to the whole network
+      nameResolution: {component: kubernetes}        # the default, mdns, multicasts to the whole network

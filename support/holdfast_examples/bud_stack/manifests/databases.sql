@@ -1,5 +1,5 @@
--- A role and a database for each service that keeps something, and two roles for the suite. Run once, on an empty server, by
--- `postgres-alone`; the tables are made by the services that own them.
+-- A role and a database for each stateful service, and two roles for holdfast. `postgres-alone` runs this once, on an
+-- empty server. Each service creates its own tables.
 \getenv budapp_password BUDAPP_PASSWORD
 \getenv budcluster_password BUDCLUSTER_PASSWORD
 \getenv budmetrics_password BUDMETRICS_PASSWORD

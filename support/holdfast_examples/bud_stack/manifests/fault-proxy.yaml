@@ -1,4 +1,4 @@
-# Stands in front of the four services that only other services call.
+# The proxy that injects faults into calls to the four internal services.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-# The services that only other services call. None has a right in Kubernetes: budcluster has the access files alone.
+# The internal services. None has RBAC permissions: budcluster uses only the uploaded kubeconfigs.
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +15,7 @@ metadata:
   labels: {app: budcluster, runs: service, owns: database}
 spec:
   replicas: 1
-  strategy: {type: Recreate}    # one owner of the workflows
+  strategy: {type: Recreate}    # only one pod at a time may run the workflows
   selector: {matchLabels: {app.kubernetes.io/name: budcluster}}
   template:
     metadata:

@@ -1,4 +1,4 @@
-# The whole platform. Its namespace is said here only; no other file names it.
+# The whole platform. Its namespace is set only here.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: bud-e2e
@@ -26,7 +26,7 @@ patches:
     target: {kind: Deployment, labelSelector: runs=service}
   - path: migration.yaml
     target: {kind: Deployment, labelSelector: owns=database}
-  - target: {kind: Deployment, name: budcluster}   # DBOS, and a thread for each job
+  - target: {kind: Deployment, name: budcluster}   # it runs DBOS, and a thread for each job
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources

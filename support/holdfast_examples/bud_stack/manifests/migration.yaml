@@ -1,8 +1,8 @@
-# What the three services with a database of their own have beside that.
+# Adds the migration init container to the three services that have a database.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the Deployments
 spec:
   template:
     spec:
@@ -17,6 +17,6 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: run, mountPath: /run/service}
-          resources:                 # it ends before the service begins, so it asks for no share of its own
+          resources:                 # it ends before the service starts, so it adds nothing to the pod's requests
             requests: {cpu: 10m, memory: 80Mi}
             limits: {memory: 256Mi}

@@ -1,8 +1,8 @@
-# What the six services have beside the component.
+# Settings of all six services, in addition to the shared kustomize component.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the Deployments
 spec:
   template:
     spec:
@@ -10,4 +10,4 @@ spec:
         - name: service
           image: holdfast/bud-stack:1
           envFrom: [{configMapRef: {name: bud-settings}}]
-          startupProbe: {failureThreshold: 60}   # eight instances may start at once, on two processors
+          startupProbe: {failureThreshold: 60}   # eight pods may start at once on two CPUs

@@ -1,4 +1,4 @@
-# What people and their programs talk to: the application and the gateway.
+# The public services: the application and the gateway.
 apiVersion: v1
 kind: Service
 metadata:
@@ -25,7 +25,7 @@ metadata:
   labels: {app: budapp, runs: service, owns: database}
 spec:
   replicas: 2
-  progressDeadlineSeconds: 45   # without progress for so long, a release is reported as stuck
+  progressDeadlineSeconds: 45   # a rollout that makes no progress for this long is reported as stuck
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector: {matchLabels: {app.kubernetes.io/name: budapp}}
   template:
@@ -77,7 +77,7 @@ metadata:
   labels: {app: budgateway, runs: service}
 spec:
   replicas: 2
-  progressDeadlineSeconds: 45   # without progress for so long, a release is reported as stuck
+  progressDeadlineSeconds: 45   # a rollout that makes no progress for this long is reported as stuck
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector: {matchLabels: {app.kubernetes.io/name: budgateway}}
   template:

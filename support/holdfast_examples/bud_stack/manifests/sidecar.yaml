@@ -1,8 +1,8 @@
-# Dapr beside the application and the cluster service: an ordinary container, without operator or injector.
+# Adds Dapr to the application and the cluster service as an ordinary container, without its operator or injector.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the Deployments
 spec:
   template:
     metadata:
@@ -19,14 +19,14 @@ spec:
             - --dapr-listen-addresses=127.0.0.1
             - --dapr-internal-grpc-listen-address=127.0.0.1
             - --dapr-public-port=3501             # serves health and metadata, and nothing else
-            - --dapr-block-shutdown-duration=3s   # for as long as its program goes on serving
+            - --dapr-block-shutdown-duration=3s   # as long as the service keeps serving after SIGTERM
             - --enable-metrics=false
             - --log-as-json
             - --resources-path=/etc/dapr
             - --config=/etc/dapr/config.yaml
           env:
             - {name: APP_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['app.kubernetes.io/name']"}}}
-            # Empty for whoever only sends.
+            # Empty for a service that only publishes.
             - {name: APP_PORT, valueFrom: {fieldRef: {fieldPath: "metadata.annotations['bud.dev/messages-port']"}}}
             - {name: DAPR_HOST_IP, value: 127.0.0.1}
             - {name: GOMAXPROCS, value: "1"}      # it mostly waits

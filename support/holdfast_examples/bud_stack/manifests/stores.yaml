@@ -78,7 +78,7 @@ spec:
             periodSeconds: 1
           resources:
             requests: {cpu: 10m, memory: 32Mi}
-            limits: {memory: 160Mi}   # its 64 MB twice, while it writes its file anew
+            limits: {memory: 160Mi}   # twice its 64 MB, because it forks to rewrite its data file
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -1,4 +1,4 @@
-# A platform that has only what its team has published: copy this file and put in your names.
+# For the published bud-stack, without the example's additions. Copy this file and put in your own names.
 # What runs and what is skipped: the example's README.md. Switch on each key of `own` that your platform has.
 promises: [bud-stack]
 cluster: {namespace: bud-e2e}
@@ -15,7 +15,7 @@ web:
   platform: {url: "http://budapp:9082", workloads: [application]}
 own:
   operator: {user: operator@example.com, secret: bud-admin/PASSWORD}
-  # The example believes X-Forwarded-For only beside this token; the published platform always does.
+  # The example trusts X-Forwarded-For only with this token; the published platform always does.
   # entrance_token: bud-entrance/TOKEN
   sessions: {access: 60, session: 180, remembered: 1800}   # as your Keycloak has them
   protection:                                              # as your platform has them

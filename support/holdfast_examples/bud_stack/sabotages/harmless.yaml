@@ -1,11 +1,11 @@
-# Changes that break no promise: the whole suite stays green. Same form as catalogue.yaml.
+# Changes that break no promise, so every scenario must still pass. The format is that of catalogue.yaml.
 - id: BS-H-01
   kind: fresh
-  change: "names: another namespace, all objects with the prefix b-, other labels; a profile beside it"
+  change: "names: another namespace, the prefix b- on all objects, other labels, and a matching profile"
   must_fail: []
 - id: BS-H-02
   kind: live
-  change: "instances: three of budapp and of budgateway, two of budsim, budmodel and budmetrics"
+  change: "replicas: three of budapp and budgateway, two of budsim, budmodel and budmetrics"
   must_fail: []
   steps:
     - patch: {kind: deployment, name: budapp, body: {spec: {replicas: 3}}}
@@ -16,13 +16,13 @@
   restart: [Deployment/budmodel, Deployment/budsim, Deployment/budmetrics, Deployment/budgateway, Deployment/budapp]
 - id: BS-H-03
   kind: live
-  change: "slow machine: each answer 20 ms later, each start 5 s later"
+  change: "slow node: each response takes 20 ms longer, and each startup 5 s longer"
   must_fail: []
   steps: [{settings: {RESPONSE_DELAY_MS: "20", START_DELAY_S: "5"}}]
   restart: [Deployment/budmodel, Deployment/budsim, Deployment/budmetrics, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]
 - id: BS-H-04
   kind: live
-  change: "talkative: each JSON object begins with a field that nobody asked for, and the log has every detail"
+  change: "verbose: each JSON object starts with an extra field, and the log level is DEBUG"
   must_fail: []
   steps: [{settings: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}]
   restart: [Deployment/budmodel, Deployment/budsim, Deployment/budmetrics, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]

@@ -1,24 +1,25 @@
-"""Controls of the platform for models: accounts, the work that operators order, questions and their usage."""
+"""The controls of bud-stack's Then steps: for each, one fake state on which it passes and one on which it fails."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Callable
 from datetime import UTC, datetime
+from itertools import product
 from typing import Any
 
-from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.served import Refusals
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import HttpRequest, HttpResponse
-from holdfast.verdicts.attempts import Attempt as Try
-from holdfast_examples.bud_stack.binding import checks, health, reasons
-from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up
+from holdfast.verdicts.attempts import Attempt
+from holdfast_examples.bud_stack.binding import checks, customers, health, reasons
+from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, secrecy, sessions, signing_up
+from holdfast_examples.bud_stack.binding.questions import asking, usage
 from holdfast_examples.bud_stack.binding.questions.asking import Capacity
 from holdfast_examples.bud_stack.binding.records import Person, Work
 from holdfast_examples.bud_stack.binding.settings import Rate
-from holdfast_examples.bud_stack.binding.work import forms, messages, suggestions, troubles
-from holdfast_examples.bud_stack.tests import fake_platform as made
+from holdfast_examples.bud_stack.binding.work import forms, messages, mistakes, suggestions, troubles, witnesses
+from holdfast_examples.bud_stack.tests import fake_platform as fakes
 from holdfast_examples.bud_stack.tests.fake_platform import (
     ANNA,
     BACKWARDS,
@@ -32,127 +33,161 @@ from holdfast_examples.bud_stack.tests.fake_platform import (
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 from support.tests.controls.control import THING, Control, fake, looked_at, thing
 
-_OK, _CLOSED, _TAKEN = answer({}), refusal(401, "session_ended"), refusal(400, "name_taken")
-_ANY = FakePlatform()
+_OK, _ENDED, _TAKEN = answer({}), refusal(401, "session_ended"), refusal(400, "name_taken")
+_ANY_PLATFORM = FakePlatform()
 _ACCOUNT = signing_up.Account(ANNA, 0.0)
-_CLOUD = made.work(made.DONE, kind=forms.CLOUD, entered={"name": "hf-1-model", "tags": forms.TAGS})
+_CLOUD = fakes.work(fakes.DONE, kind=forms.CLOUD, inputs={"name": "hf-1-model", "tags": forms.TAGS})
 _MODEL = {"name": "hf-1-model", "tags": forms.TAGS}
-_EVENTS = [{"event": one, "status": status} for one in (*made.STEPS, "results") for status in ("STARTED", "COMPLETED")]
+_EVENTS = [
+    {"event": step, "status": status} for step, status in product((*fakes.STEPS, "results"), ("STARTED", "COMPLETED"))
+]
 _FORM = {"status": "in_progress", "workflow_steps": {}}
-_NOW = fake(now=lambda: datetime.now(UTC))
+_CLUSTER_CLOCK = fake(now=lambda: datetime.now(UTC))
 
 
-def _on(make: Callable[[Any], FakePlatform], well: Any, broken: Any, *things: Any, **beside: Any) -> Control:
-    """A control of the whole platform, made anew each time with what differs."""
-    return Control(THING, lambda: make(well), lambda: make(broken), things, beside)
+def _patch_target(function: Callable[..., object]) -> str:
+    """Return the name by which a control replaces a function of the binding, in the form "folder/module.function"."""
+    module_path = function.__module__.partition(".binding.")[2].replace(".", "/")
+    return f"{module_path}.{function.__name__}"
 
 
-def _with(work: Work) -> FakePlatform:
-    return FakePlatform(current=[work])
+def _platform_control(
+    build_platform: Callable[[Any], FakePlatform], passing: Any, failing: Any, *things: Any, **patches: Any
+) -> Control:
+    """Return a control that builds a fresh fake platform from the `passing` or the `failing` argument."""
+    return Control(THING, lambda: build_platform(passing), lambda: build_platform(failing), things, patches)
 
 
-def _logging_in(role: str) -> FakePlatform:
+def _with_workflow(workflow: Work) -> FakePlatform:
+    """Return a fake platform with this current workflow."""
+    return FakePlatform(current=[workflow])
+
+
+def _with_role(role: str) -> FakePlatform:
+    """Return a fake platform on which the customer can log in, and has this role."""
     profile = answer({"user": {**_ACCOUNT.ordinary, "role": role}})
     session = answer({"token": {"access_token": "token"}})
     return FakePlatform({"POST": [session], "GET /users": [profile], "GET /projects": [answer({"total_record": 1})]})
 
 
-def _mailed(to: list[str]) -> FakePlatform:
-    return FakePlatform(stream=[json.dumps({"data": {"to": one, "token": "code"}}) for one in to])
+def _with_reset_emails(recipients: list[str]) -> FakePlatform:
+    """Return a fake platform that has emailed a reset code to each recipient."""
+    return FakePlatform(stream=[json.dumps({"data": {"to": email, "token": "code"}}) for email in recipients])
 
 
-def _sessions(afterwards: HttpResponse) -> FakePlatform:
-    return FakePlatform({"GET /users/me": [_OK, afterwards], "POST /auth/refresh": [_OK, _CLOSED, _OK]})
+def _with_expiring_token(after_expiry: HttpResponse) -> FakePlatform:
+    """Return a fake platform that accepts an access token once, and then gives the response `after_expiry`."""
+    return FakePlatform({"GET /users/me": [_OK, after_expiry], "POST /auth/refresh": [_OK, _ENDED, _OK]})
 
 
-def _begun() -> sessions.Begun:
-    told = {"access_token": "a", "refresh_token": "r", "expires_in": 60, "refresh_expires_in": 180}
-    return sessions.Begun(told, told | {"refresh_expires_in": 1800}, 0.0, 0.0)
+def _new_sessions() -> sessions.Begun:
+    """Return two sessions that announce the lifetimes of the example's profile."""
+    tokens = {"access_token": "a", "refresh_token": "r", "expires_in": 60, "refresh_expires_in": 180}
+    return sessions.Begun(tokens, tokens | {"refresh_expires_in": 1800}, 0.0, 0.0)
 
 
-def _totals(questions: int) -> FakePlatform:
-    sums = {"total_requests": questions, "success_rate": 100, "total_tokens": 5}
+def _with_usage_total(total_requests: int) -> FakePlatform:
+    """Return a fake platform that has one usage record, and reports this total."""
+    sums = {"total_requests": total_requests, "success_rate": 100, "total_tokens": 5}
     sums |= {"total_input_tokens": 3, "total_output_tokens": 2}
     summary = answer({"summary": {name: {"value": value} for name, value in sums.items()}})
     return FakePlatform(
-        {"POST /metrics/inf": [answer({"items": [RECORD]})], "POST /metrics/agg": [summary]}, cluster=_NOW
+        {"POST /metrics/inf": [answer({"items": [RECORD]})], "POST /metrics/agg": [summary]}, cluster=_CLUSTER_CLOCK
     )
 
 
-def _tries(outcome: Any, status: int, error: str = "") -> list[Try]:
-    return [Try(one, 1, 0, 0, 1, outcome, error, status) for one in ("ended-session", "revoked-key", "unknown-key")]
+def _invalid_attempts(outcome: Any, status: int, error: str = "") -> list[Attempt]:
+    """Return one attempt with this result for each probe that uses invalid credentials."""
+    return [
+        Attempt(probe, 1, 0, 0, 1, outcome, error, status) for probe in ("ended-session", "revoked-key", "unknown-key")
+    ]
 
 
 def _suggested(*names: str) -> suggestions.Suggested:
-    offers = [{"name": one, "cost_per_token": 1, "benchmarks": {"replicas": 3}} for one in names]
+    """Return a result in which the platform suggests these clusters, although only "large" fits."""
+    offers = [{"name": name, "cost_per_token": 1, "benchmarks": {"replicas": 3}} for name in names]
     return suggestions.Suggested(answer({"clusters": offers}), ["small", "large"], ["large"], 3, "capacity")
 
 
-def _jobs(ids: str) -> FakePlatform:
-    rows = [{"id": one, "step": "deploy_to_engine"} for one in ids]
+def _with_jobs(ids: str) -> FakePlatform:
+    """Return a fake platform whose cluster service has one job for each character of `ids`."""
+    rows = [{"id": job_id, "step": "deploy_to_engine"} for job_id in ids]
     return FakePlatform(tables={"accepted_at": [{}], "FROM job": rows}, current=[COMPLETED])
 
 
-def _going_on(told: HttpResponse) -> FakePlatform:
-    form = made.work(button=HttpRequest("POST", "/models/deploy-workflow"))
-    return FakePlatform({"GET": [answer(_FORM)], "POST": [told]}, current=[form])
+def _with_open_form(response: HttpResponse) -> FakePlatform:
+    """Return a fake platform with an unsubmitted form, whose further steps get this response."""
+    form = fakes.work()
+    form.button = HttpRequest("POST", "/models/deploy-workflow")
+    return FakePlatform({"GET": [answer(_FORM)], "POST": [response]}, current=[form])
 
 
-def _failed(status: str) -> FakePlatform:
+def _with_model_status(status: str) -> FakePlatform:
+    """Return a fake platform that shows its deployed model with this status."""
     return FakePlatform({"GET": [answer({"result": {"status": status, "reason": "gone"}})]}, current=[COMPLETED])
 
 
-def _flood(last: HttpResponse) -> guessing.Flood:
+def _burst(last: HttpResponse) -> guessing.Flood:
+    """Return a burst of two requests against a limit of one, with this last response."""
     return guessing.Flood([_OK, last], Rate(attempts=1, seconds=10))
 
 
-def _choice(told: HttpResponse) -> InvalidRequests:
-    return InvalidRequests("Choosing the cluster", [InvalidRequest("the choice", told)])
+def _cluster_choice(response: HttpResponse) -> InvalidRequests:
+    """Return an attempt to select a cluster that got this response."""
+    return InvalidRequests("Choosing the cluster", [InvalidRequest("the choice", response)])
 
 
-_OF_PEOPLE = {
-    "accepted twin": thing(checks.Allowed(list), checks.Allowed(lambda: checks.not_accepted([_CLOSED]))),
+_CUSTOMER_CONTROLS = {
+    "accepted twin": thing(checks.Allowed(list), checks.Allowed(lambda: checks.not_accepted([_ENDED]))),
     "withdrawn session": thing(
-        checks.Withdrawn("It", lambda: [_CLOSED], 0.0, "on"),
-        checks.Withdrawn("It", lambda: [_CLOSED, _OK], 0.0, "on"),
-        _ANY,
+        checks.Withdrawn("It", lambda: [_ENDED], 0.0, "on"),
+        checks.Withdrawn("It", lambda: [_ENDED, _OK], 0.0, "on"),
+        _ANY_PLATFORM,
     ),
     "refusal of several requests": thing(
-        RequestBatch("It", [_CLOSED, _CLOSED]), RequestBatch("It", [_CLOSED, _OK]), _ANY
+        RequestBatch("It", [_ENDED, _ENDED]), RequestBatch("It", [_ENDED, _OK]), _ANY_PLATFORM
     ),
     "likeness of refusals": thing(
-        RequestBatch("It", [_CLOSED, _CLOSED]),
-        RequestBatch("It", [_CLOSED, refusal(401, "session_ended", "User not found.")]),
+        RequestBatch("It", [_ENDED, _ENDED]),
+        RequestBatch("It", [_ENDED, refusal(401, "session_ended", "User not found.")]),
     ),
     "race for a name": thing(
         checks.Race([_OK, _TAKEN], reasons.TAKEN, "two"), checks.Race([_OK, _OK], reasons.TAKEN, "two")
     ),
-    "first log-in": _on(_logging_in, "developer", "admin", _ACCOUNT),
-    "mail with a code": _on(
-        _mailed,
+    "first log-in": _platform_control(_with_role, "developer", "admin", _ACCOUNT),
+    "mail with a code": _platform_control(
+        _with_reset_emails,
         [ANNA.email],
         [ANNA.email, "gone@example.com"],
         passwords.Forgetful({"it": Person("gone@example.com", "")}),
     ),
-    "length of a session": _on(_sessions, _CLOSED, _OK, _begun(), **{"accounts/sessions.await_own_time": None}),
-    "limit on attempts": thing(_flood(refusal(429, "too_many_attempts", retry_after="9")), _flood(_OK)),
-    "secret in stored data": looked_at("accounts/secrecy.search", {"messages": [""]}, {"messages": ["", "key"]}, _ANY),
-    "answer of a model": _on(
-        lambda uri: FakePlatform(questions=[made.question(uri)]), forms.ORDINARY, "bud/echo-other"
+    "length of a session": _platform_control(
+        _with_expiring_token, _ENDED, _OK, _new_sessions(), **{_patch_target(sessions.await_own_time): None}
     ),
-    "record of a question": looked_at("questions/usage.read", made.usage(RECORD), made.usage(RECORD, RECORD), _ANY),
-    "total of the usage": _on(_totals, 1, 2),
+    "limit on attempts": thing(_burst(refusal(429, "too_many_attempts", retry_after="9")), _burst(_OK)),
+    "secret in stored data": looked_at(
+        _patch_target(secrecy.search), {"messages": [""]}, {"messages": ["", "key"]}, _ANY_PLATFORM
+    ),
+    "answer of a model": _platform_control(
+        lambda uri: FakePlatform(questions=[fakes.question(uri)]), forms.ORDINARY, "bud/echo-other"
+    ),
+    "record of a question": looked_at(
+        _patch_target(usage.read), fakes.usage(RECORD), fakes.usage(RECORD, RECORD), _ANY_PLATFORM
+    ),
+    "total of the usage": _platform_control(_with_usage_total, 1, 2),
     "capacity for more users": looked_at(
-        "questions/asking.measure",
+        _patch_target(asking.measure),
         [Capacity(10, {"a": 9}), Capacity(18, {"b": 5, "c": 4})],
         [Capacity(10, {"a": 9}), Capacity(12, {"b": 5, "c": 4})],
-        _ANY,
+        _ANY_PLATFORM,
     ),
-    "ended session in an outage": looked_at("customers.tried_in_vain", _tries("ok", 401), _tries("fail", 200)),
+    "ended session in an outage": looked_at(
+        _patch_target(customers.tried_in_vain), _invalid_attempts("ok", 401), _invalid_attempts("fail", 200)
+    ),
     "refusal without the database": looked_at(
         "served.refusals",
-        Refusals(_tries("fail", 503, "database_unavailable")),
-        Refusals(_tries("info", 500, "internal_error")),
+        Refusals(_invalid_attempts("fail", 503, "database_unavailable")),
+        Refusals(_invalid_attempts("info", 500, "internal_error")),
     ),
     "working parts of the platform": thing(health.Health({"cache": []}, 1), health.Health({"cache": ["full"]}, 1)),
     "health check of the platform": thing(
@@ -160,58 +195,63 @@ _OF_PEOPLE = {
         health.Health({"simulator": ["500"], "usage service": [], "cache": []}, 1),
     ),
 }
-_OF_WORK = {
-    "completion of the work": _on(_with, COMPLETED, DAMAGED),
-    "failure of the work": _on(_with, DAMAGED, COMPLETED),
-    "order of the steps": _on(_with, COMPLETED, BACKWARDS),
-    "offer before the end": _on(_with, COMPLETED, BACKWARDS),
-    "witness of the work": _on(
+_WORKFLOW_CONTROLS = {
+    "completion of the work": _platform_control(_with_workflow, COMPLETED, DAMAGED),
+    "failure of the work": _platform_control(_with_workflow, DAMAGED, COMPLETED),
+    "order of the steps": _platform_control(_with_workflow, COMPLETED, BACKWARDS),
+    "offer before the end": _platform_control(_with_workflow, COMPLETED, BACKWARDS),
+    "witness of the work": _platform_control(
         lambda rows: FakePlatform(
             {"GET": [answer({"models": [{"model": _MODEL}]})]}, {"model": rows}, current=[_CLOUD]
         ),
         [_MODEL],
         [],
     ),
-    "rest of failed work": _on(lambda rows: FakePlatform(tables={"model": rows}, current=[_CLOUD]), [], [_MODEL]),
-    "single start": _on(_jobs, "a", "ab"),
+    "rest of failed work": _platform_control(
+        lambda rows: FakePlatform(tables={"model": rows}, current=[_CLOUD]), [], [_MODEL]
+    ),
+    "single start": _platform_control(_with_jobs, "a", "ab"),
     "agreement on models": looked_at(
-        "work/witnesses.disagreements",
+        _patch_target(witnesses.disagreements),
         [],
         ["known to the gateway alone"],
-        _ANY,
-        **{"work/witnesses._demand_sight": None},
+        _ANY_PLATFORM,
+        **{_patch_target(witnesses._assert_stray_is_detected): None},
     ),
     "suggestion of clusters": thing(_suggested("large"), _suggested("small", "large")),
     "work after a crash": looked_at(
-        "work/troubles.steps_since",
+        _patch_target(troubles.steps_since),
         [("w1", "remove_objects")],
-        [("w1", made.STEPS[0])],
-        _with(DAMAGED),
+        [("w1", fakes.STEPS[0])],
+        _with_workflow(DAMAGED),
         Deletion("cluster service", fake(), frozenset(), 0.0, ""),
     ),
-    "form without its service": _on(
-        lambda rows: FakePlatform({"GET": [answer(_FORM)]}, {"triggered_at": rows}, current=[made.work()]), [], [{}]
+    "form without its service": _platform_control(
+        lambda rows: FakePlatform({"GET": [answer(_FORM)]}, {"triggered_at": rows}, current=[fakes.work()]), [], [{}]
     ),
-    "form after the failure": _on(
-        _going_on,
+    "form after the failure": _platform_control(
+        _with_open_form,
         answer({"status": "completed", "workflow_steps": {}}),
         refusal(503, "budsim_unavailable"),
         **{"fault_control.end_failures": None},
     ),
-    "message of each step": _on(
+    "message of each step": _platform_control(
         lambda rows: FakePlatform(tables={"workflow_event": rows}, current=[COMPLETED]),
         _EVENTS,
         _EVENTS[1:],
-        **{"work/troubles.sit_out": None},
+        **{_patch_target(troubles.sit_out): None},
     ),
-    "unreadable message": _on(
+    "unreadable message": _platform_control(
         lambda texts: FakePlatform(stream=texts), ["m1", "m1"], ["m1"], messages.Unreadable("m1")
     ),
-    "state of a lost model": _on(_failed, "failure", "running", troubles.Hit(0.0)),
+    "state of a lost model": _platform_control(_with_model_status, "failure", "running", troubles.Hit(0.0)),
     "cluster that is away": looked_at(
-        "work/mistakes.choose_anyway", _choice(refusal(400, "cluster_unavailable")), _choice(_OK), _ANY
+        _patch_target(mistakes.choose_anyway),
+        _cluster_choice(refusal(400, "cluster_unavailable")),
+        _cluster_choice(_OK),
+        _ANY_PLATFORM,
     ),
-    "return of a model": looked_at("work/troubles.still_down", [], ["502"], _ANY, troubles.Hit(0.0)),
-    "time to the first answer": _on(lambda ago: FakePlatform(begun=SYSTEM_CLOCK.now() - ago), 1, 121),
+    "return of a model": looked_at(_patch_target(troubles.still_down), [], ["502"], _ANY_PLATFORM, troubles.Hit(0.0)),
+    "time to the first answer": _platform_control(lambda seconds: FakePlatform(elapsed_s=seconds), 1, 121),
 }
-CONTROLS: dict[str, Control] = _OF_PEOPLE | _OF_WORK
+CONTROLS: dict[str, Control] = _CUSTOMER_CONTROLS | _WORKFLOW_CONTROLS

@@ -1,4 +1,4 @@
-"""A platform for models that answers from tables, and what a scenario could have seen of one."""
+"""A fake bud-stack with canned responses, and builders for the data that a scenario collects."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from holdfast import Pod
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.clients.sql import Row
@@ -16,6 +17,7 @@ from holdfast_examples.bud_stack.binding.questions.usage import Usage
 from holdfast_examples.bud_stack.binding.records import Person, Question, Sight, Work
 from holdfast_examples.bud_stack.binding.work import forms, progress
 from holdfast_examples.bud_stack.binding.work.forms import MODEL
+from holdfast_examples.bud_stack.binding.work.targets import Target
 from support.tests.controls.control import fake
 
 ANNA = Person("anna@example.com", "Aa1-secret", access="token")
@@ -23,82 +25,124 @@ STEPS = progress.STEPS[MODEL]
 
 
 def answer(body: object = None, status: int = 200, **headers: str) -> HttpResponse:
+    """Return a JSON response. Underscores in the names of headers become hyphens."""
     return HttpResponse(
-        "GET", "/x", status, json.dumps(body), {name.replace("_", "-"): one for name, one in headers.items()}
+        "GET", "/x", status, json.dumps(body), {name.replace("_", "-"): value for name, value in headers.items()}
     )
 
 
 def refusal(status: int, code: str, message: str = "This cannot be done.", **headers: str) -> HttpResponse:
+    """Return an error response in the platform's format."""
     return answer({"error": {"code": code, "message": message}, "requestId": message[::-1]}, status, **headers)
 
 
 class FakePlatform(BudStack):
-    """`pages`: how a call begins -> its answers in turn, the last for good. `tables`: part of a statement -> rows."""
+    """A platform with canned responses, rows and Redis entries.
+
+    `responses` maps the start of "METHOD /path" to the responses in turn; the last one repeats. `tables` maps a
+    fragment of an SQL statement to its rows.
+    """
 
     def __init__(
         self,
-        pages: Mapping[str, Sequence[HttpResponse]] | None = None,
+        responses: Mapping[str, Sequence[HttpResponse]] | None = None,
         tables: Mapping[str, Sequence[Row]] | None = None,
         stream: Sequence[str] = (),
-        **has: Any,
+        *,
+        current: Sequence[Work] = (),
+        questions: Sequence[Question] = (),
+        elapsed_s: float = 0,
+        **attributes: Any,
     ) -> None:
-        self._pages = {asked: list(answers) for asked, answers in (pages or {}).items()}
-        self._tables, self._stream = tables or {}, stream
-        self.profile, self.begun = load_profile("bud-stack"), SYSTEM_CLOCK.now()
-        self.people, self.targets, self.questions, self.meanwhile = [ANNA], [], [], []
-        vars(self).update(mark="hf-1", operator=ANNA, _entrance_token="", account_ids=set(), **has)
-        self.ordered = list(getattr(self, "current", ()))
+        self._responses = {prefix: list(queue) for prefix, queue in (responses or {}).items()}
+        self._tables = tables or {}
+        self._stream = stream
+        self.profile = load_profile("bud-stack")
+        self.begun = SYSTEM_CLOCK.now() - elapsed_s
+        self.people = [ANNA]
+        self.targets = []
+        self.questions = list(questions)
+        self.meanwhile = []
+        self.current = current
+        self.ordered = list(current)
+        self.mark = "hf-1"
+        vars(self).update(operator=ANNA, _entrance_token="", account_ids=set(), **attributes)
 
-    def ask_all(self, calls: Sequence[HttpRequest], at_once: int = 0) -> list[HttpResponse]:
-        asked = [f"{call.method} {call.path}" for call in calls]
-        turns = [next(told for start, told in self._pages.items() if one.startswith(start)) for one in asked]
-        return [told.pop(0) if len(told) > 1 else told[0] for told in turns]
+    def ask_all(self, requests: Sequence[HttpRequest], concurrency: int = 0) -> list[HttpResponse]:
+        responses = []
+        for request in requests:
+            route = f"{request.method} {request.path}"
+            queue = next(canned for prefix, canned in self._responses.items() if route.startswith(prefix))
+            responses.append(queue.pop(0) if len(queue) > 1 else queue[0])
+        return responses
 
     def rows(self, statement: str, *values: Any, database: str = "") -> list[Row]:
-        return next((list(rows) for words, rows in self._tables.items() if words in statement), [])
+        return next((list(rows) for fragment, rows in self._tables.items() if fragment in statement), [])
 
     def in_cache(self, *commands: Sequence[str]) -> list[Any]:
         return [[["1-0", ["data", text]] for text in self._stream]]
 
     def of_gateway(self, pattern: str) -> Mapping[str, str]:
-        return {f"model_table:{place}": text for place, text in enumerate(self._stream)}
+        return {f"model_table:{index}": text for index, text in enumerate(self._stream)}
+
+
+class FakeTarget(Target):
+    """A test cluster that has these Kubernetes objects, and no ready pods."""
+
+    def __init__(self, manifests: Sequence[Any] = ()) -> None:
+        super().__init__(fake(), "models", 1.0, "")
+        self._manifests = manifests
+
+    def listed(self, kind: str, model: str = "") -> list[Any]:
+        return list(self._manifests)
+
+    def instances(self, model: str) -> list[Pod]:
+        return []
 
 
 def sight(at: float, status: str = "in_progress", *states: str, reason: str = "", eta: int = 1) -> Sight:
-    """`states`: those of the first steps of a model."""
+    """Return the state of a deployment workflow whose first steps have the statuses in `states`."""
     steps = dict(zip(STEPS, states, strict=False))
     return Sight(at, status, reason, eta, steps, dict.fromkeys(steps, reason))
 
 
-def work(*sights: Sight, kind: str = MODEL, **has: Any) -> Work:
-    """Something that was ordered, and has been seen like this."""
-    usual: dict[str, Any] = {
-        "entered": {"uri": forms.ORDINARY, "project_id": "p1", "cluster_id": "c1"},
-        "counted": {},
-        "owner": ANNA,
-    }
-    usual |= {"made": {"endpoint": {"id": "e1"}, "cluster_id": "c1"}, "place": fake(instances=lambda _: [])}
-    return Work(kind, "hf-1-model", "w1", pressed=[answer()], sights=list(sights), **(usual | has))
+def work(
+    *snapshots: Sight, kind: str = MODEL, inputs: dict[str, Any] | None = None, was_early: bool | None = None
+) -> Work:
+    """Return a submitted workflow that was observed in these states."""
+    return Work(
+        kind,
+        "hf-1-model",
+        "w1",
+        place=FakeTarget(),
+        owner=ANNA,
+        entered=inputs or {"uri": forms.ORDINARY, "project_id": "p1", "cluster_id": "c1"},
+        pressed=[answer()],
+        sights=list(snapshots),
+        early=was_early,
+        made={"endpoint": {"id": "e1"}, "cluster_id": "c1"},
+        counted={},
+    )
 
 
 DONE = sight(9, "completed", *["COMPLETED"] * 5, eta=0)
-COMPLETED = work(sight(1, "in_progress", "COMPLETED", "STARTED"), DONE, early=False)
+COMPLETED = work(sight(1, "in_progress", "COMPLETED", "STARTED"), DONE, was_early=False)
 DAMAGED = work(
     sight(1, "in_progress", "COMPLETED", "STARTED"), sight(2, "failed", "COMPLETED", "FAILED", reason="damaged")
 )
-BACKWARDS = work(sight(1, "in_progress", "COMPLETED"), sight(2, "in_progress", "STARTED"), DONE, early=True)
+BACKWARDS = work(sight(1, "in_progress", "COMPLETED"), sight(2, "in_progress", "STARTED"), DONE, was_early=True)
 
 
 def question(uri: str = forms.ORDINARY, text: str = "Who is there?") -> Question:
-    """One for the ordinary model that the model with this uri has answered."""
-    told = answer({"choices": [{"message": {"content": right_answer(uri, text, 2)}}]}, x_inference_id="i1")
-    return Question(COMPLETED, text, 2, told)
+    """Return an inference request to the default model that got the completion of the model at `uri`."""
+    response = answer({"choices": [{"message": {"content": right_answer(uri, text, 2)}}]}, x_inference_id="i1")
+    return Question(COMPLETED, text, 2, response)
 
 
 RECORD = {"inference_id": "i1", "endpoint_id": "e1", "project_id": "p1", "model_name": "hf-1-model", "is_success": True}
 RECORD |= {"input_tokens": 3, "output_tokens": 2, "total_tokens": 5}
 
 
-def usage(*records: Mapping[str, Any], counted: int = 1, asked: Question | None = None) -> list[Usage]:
-    """Of one question."""
-    return [Usage(COMPLETED, [asked or question()], 0, 0, records, counted)]
+def usage(*records: Mapping[str, Any], counted: int = 1, inference: Question | None = None) -> list[Usage]:
+    """Return the usage of a model that got one inference request, with these usage records."""
+    return [Usage(COMPLETED, [inference or question()], 0, 0, records, counted)]

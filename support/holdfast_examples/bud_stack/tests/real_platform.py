@@ -26,7 +26,7 @@ HOME = Path(__file__).parents[1]
 OWNERS = ("budapp", "budcluster", "budmetrics")
 PASSWORD, OPERATOR = "Aa1-for-tests", "operator@example.com"
 PROGRAMS = ("model", "sim", "metrics", "cluster", "app", "gateway")
-# The access file of a cluster that is not there.
+# The kubeconfig of an unreachable cluster.
 NOWHERE = yaml.safe_dump(
     {
         "current-context": "one",
@@ -38,25 +38,25 @@ NOWHERE = yaml.safe_dump(
 
 
 def _private_key() -> str:
-    key = rsa.generate_private_key(public_exponent=65537, key_size=2048)  # as at delivery
+    key = rsa.generate_private_key(public_exponent=65537, key_size=2048)  # as in a real deployment
     return key.private_bytes(
         serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
     ).decode()
 
 
 class Platform:
-    """All of it ends with `ending`."""
+    """Starts the platform's processes. They are stopped when `exit_stack` is closed."""
 
-    def __init__(self, folder: Path, logs: Path, ending: ExitStack, *, sidecars: bool = True) -> None:
+    def __init__(self, folder: Path, logs: Path, exit_stack: ExitStack, *, sidecars: bool = True) -> None:
         assert shutil.which("redis-server"), "Redis is missing: apt-get install redis-server"
-        self._logs, self._ending, self._redis_port = logs, ending, free_port()
-        passwords = {f"{who.upper()}_PASSWORD": PASSWORD for who in (*OWNERS, "reader", "fault")}
+        self._logs, self._exit_stack, self._redis_port = logs, exit_stack, free_port()
+        passwords = {f"{role.upper()}_PASSWORD": PASSWORD for role in (*OWNERS, "reader", "fault")}
         self.database = Postgres(folder, HOME / "manifests" / "databases.sql", passwords)
-        ending.callback(self.database.stop)
+        exit_stack.callback(self.database.stop)
         self.start_cache()
         _, settings = yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
         image, ports = surroundings(HOME / "requirements.txt"), {name: str(free_port()) for name in PROGRAMS}
-        self._told = settings["data"] | {
+        self._environment = settings["data"] | {
             **image,
             **{f"BUD{name.upper()}_URL": f"http://{HERE}:{ports[name]}" for name in PROGRAMS[:4]},
             **{f"{name}_PASSWORD": PASSWORD for name in ("POSTGRES", "REDIS", "OPERATOR")},
@@ -67,58 +67,66 @@ class Platform:
             "REDIS_PORT": str(self._redis_port),
             "JWT_PRIVATE_KEY": _private_key(),
             "FERNET_KEY": Fernet.generate_key().decode(),
-            "RECONCILE_S": "0.5",  # shorter than delivered: nobody wants to wait here
+            "RECONCILE_S": "0.5",  # shorter than in the manifests, to speed up the tests
             "DRAIN_S": "0",
             "DAPR_URL": "",
         }
         if sidecars:
             sidecar = Sidecar(f"http://{HERE}:{ports['app']}/notifications", PASSWORD)
-            self._told["DAPR_URL"] = ending.enter_context(sidecar.serving())
+            self._environment["DAPR_URL"] = exit_stack.enter_context(sidecar.serving())
         for owner in OWNERS:
-            subprocess.run([PYTHON, "-m", "bud_stack.migrate", owner], env=self._told, check=True, capture_output=True)
+            subprocess.run(
+                [PYTHON, "-m", "bud_stack.migrate", owner], env=self._environment, check=True, capture_output=True
+            )
         self.programs = {name: self._start(name, PORT=port) for name, port in ports.items()}
         self.programs["engine"] = self._start("engine", PORT=str(free_port()), CARD='{"name": "echo", "start_s": 0}')
         for program in self.programs.values():
             until(program.ready)
 
     def _start(self, name: str, **settings: str) -> Program:
-        program = Program(f"bud_stack.{name}", self._logs, self._told | settings)
-        self._ending.callback(program.kill)
+        """Start one of the platform's programs, with these additional environment variables."""
+        program = Program(f"bud_stack.{name}", self._logs, self._environment | settings)
+        self._exit_stack.callback(program.kill)
         return program
 
     def start_cache(self) -> None:
-        """Empty, by the script of its image."""
-        told = {"PATH": os.environ["PATH"], "REDIS_FOLDER": str(self._logs), "REDIS_PASSWORD": PASSWORD}
+        """Start an empty Redis with the start script of its container image."""
+        environment = {"PATH": os.environ["PATH"], "REDIS_FOLDER": str(self._logs), "REDIS_PASSWORD": PASSWORD}
         script = ["bash", str(COMMON / "images" / "redis" / "redis-alone.sh"), "--bind", HERE, "--save", ""]
-        self.cache = subprocess.Popen([*script, "--port", str(self._redis_port)], env=told, stdout=subprocess.DEVNULL)
-        self._ending.callback(self.cache.kill)
+        self.cache = subprocess.Popen(
+            [*script, "--port", str(self._redis_port)], env=environment, stdout=subprocess.DEVNULL
+        )
+        self._exit_stack.callback(self.cache.kill)
 
     def in_cache(self, *command: str) -> Any:
-        """What Redis answers; a hash is a dict."""
+        """Run a Redis command, and return its reply. A hash is returned as a dict."""
         client = ["redis-cli", "-h", HERE, "-p", str(self._redis_port), "-e", "--json", *command]
-        told = {"PATH": os.environ["PATH"], "REDISCLI_AUTH": PASSWORD}
-        return json.loads(subprocess.run(client, env=told, check=True, capture_output=True).stdout)
+        environment = {"PATH": os.environ["PATH"], "REDISCLI_AUTH": PASSWORD}
+        return json.loads(subprocess.run(client, env=environment, check=True, capture_output=True).stdout)
 
-    def ask(self, asked: str, token: str = "", body: Any = None, at: str = "app", **more: Any) -> httpx.Response:
-        """A request such as "GET /users/me", from an address that nobody else has."""
-        method, path = asked.split()
-        headers = {"x-forwarded-for": secrets.token_hex(4), **more.pop("headers", {})}
-        headers |= {"authorization": f"Bearer {token}"} if token else {}
-        return ANYBODY.request(method, self.programs[at].url + path, json=body, headers=headers, **more)
+    def ask(
+        self, route: str, token: str = "", body: Any = None, program: str = "app", **options: Any
+    ) -> httpx.Response:
+        """Send a request such as "GET /users/me" to a program, from a unique client address."""
+        method, path = route.split()
+        headers = {"x-forwarded-for": secrets.token_hex(4), **options.pop("headers", {})}
+        if token:
+            headers["authorization"] = f"Bearer {token}"
+        return ANYBODY.request(method, self.programs[program].url + path, json=body, headers=headers, **options)
 
     def log_in(self, email: str = "") -> Any:
-        """A session, of a new customer unless somebody is named."""
-        who = {"email": email or f"{secrets.token_hex(4)}@example.com", "password": PASSWORD}
+        """Log in, and return the tokens. Without an email address, sign up a new customer first."""
+        credentials = {"email": email or f"{secrets.token_hex(4)}@example.com", "password": PASSWORD}
         if not email:
-            self.ask("POST /auth/register", body=who | {"name": "Anna"}).raise_for_status()
-        return self.ask("POST /auth/login", body=who).raise_for_status().json()["token"]
+            self.ask("POST /auth/register", body=credentials | {"name": "Anna"}).raise_for_status()
+        return self.ask("POST /auth/login", body=credentials).raise_for_status().json()["token"]
 
     def connection(self) -> psycopg.Connection[DictRow]:
-        """To the database, as the application itself."""
-        place: Any = {"host": HERE, "port": self.database.port, "dbname": "budapp", "user": "budapp"}
-        return psycopg.connect(**place, password=PASSWORD, row_factory=dict_row)
+        """Connect to budapp's database as its owner."""
+        parameters: Any = {"host": HERE, "port": self.database.port, "dbname": "budapp", "user": "budapp"}
+        return psycopg.connect(**parameters, password=PASSWORD, row_factory=dict_row)
 
     def rows(self, statement: str, *values: Any) -> list[DictRow]:
-        """What comes of one statement."""
+        """Run an SQL statement in budapp's database, and return its rows."""
         with self.connection() as connection:
             return connection.execute(statement, values).fetchall()

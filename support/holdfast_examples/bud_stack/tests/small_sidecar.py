@@ -1,4 +1,4 @@
-"""As much of Dapr as the platform's programs ask for, where no cluster has the real one."""
+"""A fake Dapr sidecar for tests without a cluster, with only the API that the platform uses."""
 
 from __future__ import annotations
 
@@ -15,39 +15,39 @@ from ref_testing import HERE
 
 
 class Sidecar(ThreadingHTTPServer):
-    """Keeps values, and brings messages of progress to the application at once."""
+    """Stores state in memory, and delivers progress messages to the application synchronously."""
 
     def __init__(self, receiver: str, credential: str) -> None:
-        super().__init__((HERE, 0), _Page)
+        super().__init__((HERE, 0), _Handler)
         self.receiver, self.credential, self.values = receiver, credential, dict[str, Any]()
 
     @contextmanager
     def serving(self) -> Iterator[str]:
-        """Its address."""
+        """Serve in a background thread, and yield the base URL."""
         threading.Thread(target=self.serve_forever, daemon=True).start()
         with self:
             yield f"http://{HERE}:{self.server_port}"
             self.shutdown()
 
 
-class _Page(BaseHTTPRequestHandler):
+class _Handler(BaseHTTPRequestHandler):
     server: Sidecar
 
     def do_GET(self) -> None:
-        self._answer(200, json.dumps(self.server.values.get(self.path.rpartition("/")[2])))
+        self._respond(200, json.dumps(self.server.values.get(self.path.rpartition("/")[2])))
 
     def do_POST(self) -> None:
-        asked, body = urlsplit(self.path), json.loads(self.rfile.read(int(self.headers["content-length"])))
+        url, body = urlsplit(self.path), json.loads(self.rfile.read(int(self.headers["content-length"])))
         status = 200
-        if asked.path.endswith("/state"):
-            self.server.values |= {one["key"]: one["value"] for one in body}
-        elif asked.path.endswith("/budAppMessages"):
-            event = {"id": parse_qs(asked.query)["metadata.cloudevent.id"][0], "data": body}
+        if url.path.endswith("/state"):
+            self.server.values |= {entry["key"]: entry["value"] for entry in body}
+        elif url.path.endswith("/budAppMessages"):
+            event = {"id": parse_qs(url.query)["metadata.cloudevent.id"][0], "data": body}
             credential = {"dapr-api-token": self.server.credential}
             status = ANYBODY.post(self.server.receiver, json=event, headers=credential).status_code
-        self._answer(status)
+        self._respond(status)
 
-    def _answer(self, status: int, text: str = "") -> None:
+    def _respond(self, status: int, text: str = "") -> None:
         self.send_response(status)
         self.end_headers()
         self.wfile.write(text.encode())

@@ -1,4 +1,4 @@
-"""The platform's scenarios that need no cluster, against its real processes, with the example's doors shut."""
+"""Runs the scenarios that need no cluster against real processes, with the example-only `own` options turned off."""
 
 from __future__ import annotations
 
@@ -23,72 +23,77 @@ from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]
 EXAMPLE, PUBLISHED = load_profile("bud-stack"), published("bud-stack")
-# The published platform believes any X-Forwarded-For; the example does so beside this token.
+# The published platform trusts any X-Forwarded-For; the example does so only with this token.
 SHUT = PUBLISHED.model_copy(update={"own": PUBLISHED.own | {"entrance_token": "bud-entrance/TOKEN"}})
-_ELSEWHERE = {"disruptive", "destructive", "slow", "needs.own.dapr"}
+_EXCLUDED_TAGS = {"disruptive", "destructive", "slow", "needs.own.dapr"}
 HARMLESS = [
-    pytest.param(one, tags, id=one.name)
-    for one, tags in scenarios("bud-stack")
-    if not tags & _ELSEWHERE and "forged sender" not in one.name  # a caller on this machine is believed
+    pytest.param(scenario, tags, id=scenario.name)
+    for scenario, tags in scenarios("bud-stack")
+    if not tags & _EXCLUDED_TAGS and "forged sender" not in scenario.name  # localhost may set X-Forwarded-For
 ]
-ACCOUNTS = [one for one in HARMLESS if {"BS-101", "BS-102", "BS-123"} & one.values[1]]  # type: ignore[operator]
+ACCOUNTS = [case for case in HARMLESS if {"BS-101", "BS-102", "BS-123"} & case.values[1]]  # type: ignore[operator]
 
 
 @pytest.fixture(scope="module")
 @marks_tests("servers")
 def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
-    with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as ending:
+    with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as exit_stack:
         Path(folder).chmod(0o755)
-        yield Platform(Path(folder), tmp_path_factory.mktemp("platform"), ending)
+        yield Platform(Path(folder), tmp_path_factory.mktemp("platform"), exit_stack)
 
 
 @pytest.fixture
 def near(platform: Platform) -> NearSystem:
-    ways = {"budapp:9082": "app", "budgateway:3000": "gateway"}
-    ports = {place: int(platform.programs[name].settings["PORT"]) for place, name in ways.items()}
+    programs = {"budapp:9082": "app", "budgateway:3000": "gateway"}
+    ports = {address: int(platform.programs[name].settings["PORT"]) for address, name in programs.items()}
     secrets = dict.fromkeys(("bud-admin/PASSWORD", "bud-entrance/TOKEN", "bud-postgres/READER_PASSWORD"), PASSWORD)
     secrets["bud-tokens/private.pem"] = platform.programs["app"].settings["JWT_PRIVATE_KEY"]
     return NearSystem(ports | {"postgresql:5432": platform.database.port}, {}, secrets)
 
 
-def as_published(question: Json, answer: Json) -> Json:
-    """Fails the test when a store is asked, and takes the example's codes out of refusals."""
-    if question["kind"] != "http" or "X-App-Api-Token" in question["headers"]:
-        pytest.fail(f"a shut door was used: {question.get('statement') or question.get('url')}")
-    if answer["status"] >= 400:
-        error = json.loads(answer["text"])["error"]
-        answer["text"] = json.dumps({"object": "error", "message": error["message"], "param": error.get("details")})
-    return answer
+def as_published(request: Json, response: Json) -> Json:
+    """Imitate the published platform: fail on any use of a store or an internal route, and strip the error codes."""
+    if request["kind"] != "http" or "X-App-Api-Token" in request["headers"]:
+        pytest.fail(f"an example-only interface was used: {request.get('statement') or request.get('url')}")
+    if response["status"] >= 400:
+        error = json.loads(response["text"])["error"]
+        response["text"] = json.dumps({"object": "error", "message": error["message"], "param": error.get("details")})
+    return response
 
 
-def left(platform: Platform) -> list[Any]:
-    made = "SELECT email FROM account WHERE email LIKE 'hf-%%' AND status <> 'deleted'"
-    own = "SELECT p.name FROM project p JOIN account a ON a.id = created_by WHERE email LIKE 'hf-%%' AND p.status = %s"
-    return [*platform.rows(made), *platform.rows(own, "active")]
+def find_leftovers(platform: Platform) -> list[Any]:
+    """Return the test accounts and projects that have not been removed."""
+    accounts = "SELECT email FROM account WHERE email LIKE 'hf-%%' AND status <> 'deleted'"
+    projects = (
+        "SELECT p.name FROM project p JOIN account a ON a.id = created_by WHERE email LIKE 'hf-%%' AND p.status = %s"
+    )
+    return [*platform.rows(accounts), *platform.rows(projects, "active")]
 
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)
-def test_it_passes_or_is_skipped_for_a_door_of_its_tags_and_leaves_nothing(
+def test_scenario_passes_or_is_skipped_as_tagged_and_leaves_no_data(
     near: NearSystem, platform: Platform, scenario: Any, tags: set[str]
 ) -> None:
     assert near.play(scenario, SHUT, as_published) in (set(map(SHUT.lacking, shut_for(SHUT, tags))) or {PASSED})
-    assert left(platform) == []
+    assert find_leftovers(platform) == []
 
 
 @pytest.mark.parametrize(("scenario", "tags"), ACCOUNTS)
-def test_with_open_doors_the_tables_are_the_witness(near: NearSystem, scenario: Any, tags: set[str]) -> None:
-    asked: list[str] = []
+def test_accounts_are_verified_by_sql_when_the_tables_are_available(
+    near: NearSystem, scenario: Any, tags: set[str]
+) -> None:
+    destinations: list[str] = []
 
-    def noting(question: Json, answer: Json) -> Json:
-        asked.append(question.get("url", question["kind"]))
-        return answer
+    def record(request: Json, response: Json) -> Json:
+        destinations.append(request.get("url", request["kind"]))
+        return response
 
-    assert near.play(scenario, EXAMPLE, noting) == PASSED
-    assert "sql" in asked
-    assert not any("/users/?" in one for one in asked)
+    assert near.play(scenario, EXAMPLE, record) == PASSED
+    assert "sql" in destinations
+    assert not any("/users/?" in destination for destination in destinations)
 
 
-def test_without_the_tables_a_new_account_and_a_new_project_are_seen(near: NearSystem) -> None:
+def test_new_accounts_and_projects_are_detected_without_the_tables(near: NearSystem) -> None:
     world = near.begin(SHUT, as_published)
     system = platform_of(world)
     first, changes = system.customer, stored.watch_accounts(system)
@@ -101,13 +106,13 @@ def test_without_the_tables_a_new_account_and_a_new_project_are_seen(near: NearS
     world.clean_ups.run()
 
 
-def test_an_open_door_without_its_key_is_a_mistake_of_the_profile(tmp_path: Path) -> None:
+def test_profile_with_internal_routes_but_no_service_token_is_rejected(tmp_path: Path) -> None:
     text = (HOME / "profiles" / "published.yaml").read_text().replace("internal_routes: false", "internal_routes: true")
     (file := tmp_path / "profile.yaml").write_text(text)
     with pytest.raises(Refusal, match="`internal_routes` is true, which needs `service_token`"):
         load_profile(str(file))
 
 
-def test_so_many_promises_need_what_only_the_example_has() -> None:
+def test_number_of_promises_that_need_example_only_features() -> None:
     assert tuple(map(len, promises_by_reach(EXAMPLE))) == (41, 0, 0)
     assert tuple(map(len, promises_by_reach(PUBLISHED))) == (7, 4, 30)

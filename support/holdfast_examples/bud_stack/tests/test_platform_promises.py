@@ -1,4 +1,4 @@
-"""What the platform for models promises is told from what breaks it, each time with the cause."""
+"""bud-stack's matchers detect each broken promise, and name the cause."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from holdfast_examples.bud_stack.binding.questions import usage
 from holdfast_examples.bud_stack.binding.records import Sight, Work
 from holdfast_examples.bud_stack.binding.settings import Dapr, Rate
 from holdfast_examples.bud_stack.binding.work import forms, progress, troubles, witnesses
-from holdfast_examples.bud_stack.tests import fake_platform as made
+from holdfast_examples.bud_stack.tests import fake_platform as fakes
 from holdfast_examples.bud_stack.tests.fake_platform import (
     ANNA,
     COMPLETED,
@@ -40,99 +40,103 @@ CANCELLED = "Cancelled by user"
 
 
 @pytest.mark.parametrize(
-    ("cause", "seen", "words"),
+    ("cause", "actual", "expected"),
     [
-        ("the work was cancelled", COMPLETED, "work went on after the cancellation"),
-        ("the work was cancelled", work(sight(1, "failed", "TERMINATED", "STARTED", reason=CANCELLED)), "was begun"),
-        ("the work was cancelled", work(sight(1, "failed", "COMPLETED", reason=CANCELLED)), "no step is not shown"),
-        ("the model keeps crashing", made.DAMAGED, 'its reason is "damaged"'),
+        ("the work was cancelled", COMPLETED, "the workflow continued after the cancellation"),
+        ("the work was cancelled", work(sight(1, "failed", "TERMINATED", "STARTED", reason=CANCELLED)), "was started"),
+        ("the work was cancelled", work(sight(1, "failed", "COMPLETED", reason=CANCELLED)), "no step is shown"),
+        ("the model keeps crashing", fakes.DAMAGED, 'failed for another reason: "damaged"'),
         ("the model is damaged", work(sight(1, "failed", "FAILED", reason="damaged")), "is not shown as FAILED"),
-        ("the model is damaged", work(made.DAMAGED.sights[0], replace(made.DAMAGED.now, at=22)), "21.0 s after"),
+        ("the model is damaged", work(fakes.DAMAGED.sights[0], replace(fakes.DAMAGED.now, at=22)), "21.0 s after"),
     ],
 )
-def test_failed_work_must_show_its_cause_at_its_step_in_time(cause: str, seen: Work, words: str) -> None:
-    assert words in mismatch(progress.has_failed(progress.CAUSES[cause], 20), seen)
+def test_failed_workflow_must_report_its_cause_at_the_right_step_in_time(
+    cause: str, actual: Work, expected: str
+) -> None:
+    assert expected in mismatch(progress.has_failed(progress.CAUSES[cause], 20), actual)
 
 
 @pytest.mark.parametrize(
-    ("sights", "words"),
+    ("snapshots", "expected"),
     [
-        (made.BACKWARDS.sights, "went from COMPLETED to STARTED"),
-        ([sight(1, "in_progress", "FAILED"), made.DONE], "went from FAILED to COMPLETED"),
-        ([sight(1, "in_progress", "STARTED"), sight(2, "in_progress", "STARTED", eta=2), made.DONE], "time grew"),
-        ([Sight(1, "in_progress", steps={made.STEPS[1]: "STARTED"}), made.DONE], "out of their order"),
+        (fakes.BACKWARDS.sights, "went from COMPLETED to STARTED"),
+        ([sight(1, "in_progress", "FAILED"), fakes.DONE], "went from FAILED to COMPLETED"),
+        ([sight(1, "in_progress", "STARTED"), sight(2, "in_progress", "STARTED", eta=2), fakes.DONE], "time grew"),
+        ([Sight(1, "in_progress", steps={fakes.STEPS[1]: "STARTED"}), fakes.DONE], "out of order"),
         ([sight(1, "in_progress", "STARTED"), sight(2, "completed", "COMPLETED", eta=0)], "is not shown"),
     ],
 )
-def test_progress_that_goes_back_or_leaves_something_out_is_named(sights: list[Sight], words: str) -> None:
-    assert words in mismatch(progress.moves_forward(), work(*sights))
+def test_progress_that_goes_backwards_or_skips_a_step_is_reported(snapshots: list[Sight], expected: str) -> None:
+    assert expected in mismatch(progress.moves_forward(), work(*snapshots))
 
 
-def test_what_nobody_has_looked_at_is_unknown() -> None:
-    unseen: Any = (
-        (progress.moves_forward(), work(made.DONE)),
-        (progress.was_not_offered_early(), work(made.DONE)),
+def test_missing_observations_are_inconclusive() -> None:
+    cases: Any = (
+        (progress.moves_forward(), work(fakes.DONE)),
+        (progress.was_not_offered_early(), work(fakes.DONE)),
         (secrecy.are_kept(), {"messages": []}),
         (checks.are_alike(), fake(answers=[answer()])),
     )
-    for matcher, seen in unseen:
+    for matcher, actual in cases:
         with pytest.raises(Unknown):
-            matcher.complaints(seen)
+            matcher.complaints(actual)
 
 
 @pytest.mark.parametrize(
-    ("seen", "words"),
+    ("actual", "expected"),
     [
-        (made.usage(), "a message was lost: 0 records of 1"),
-        (made.usage(RECORD, RECORD | {"inference_id": "i2"}), "one question was recorded twice"),
-        (made.usage(RECORD, RECORD | {"endpoint_id": "e2"}), "the figures contain questions of others"),
-        (made.usage(RECORD | {"inference_id": "i2"}), "has no record under its number"),
-        (made.usage(RECORD | {"output_tokens": 7}), "output_tokens is 7 instead of 2"),
-        (made.usage(RECORD, counted=2), "the model has counted 2 of 1"),
-        (made.usage(RECORD, asked=made.question(text="#fail now")), "an error was reported as a success"),
-        ([], "nobody asked"),
+        (fakes.usage(), "a message was lost: 0 usage records for 1"),
+        (fakes.usage(RECORD, RECORD | {"inference_id": "i2"}), "a request was recorded twice"),
+        (fakes.usage(RECORD, RECORD | {"endpoint_id": "e2"}), "the usage includes requests to other customers' models"),
+        (fakes.usage(RECORD | {"inference_id": "i2"}), "has no usage record with its inference id"),
+        (fakes.usage(RECORD | {"output_tokens": 7}), "output_tokens is 7 instead of 2"),
+        (fakes.usage(RECORD, counted=2), "the model has counted 2 requests instead of 1"),
+        (fakes.usage(RECORD, inference=fakes.question(text="#fail now")), "an error was reported as a success"),
+        ([], "no inference request reached a model"),
     ],
 )
-def test_usage_that_is_not_that_of_the_questions_says_how(seen: list[usage.Usage], words: str) -> None:
-    assert words in mismatch(usage.is_complete(), seen)
+def test_usage_that_differs_from_the_requests_is_explained(actual: list[usage.Usage], expected: str) -> None:
+    assert expected in mismatch(usage.is_complete(), actual)
 
 
-def test_a_refusal_must_name_its_mistake_and_a_list_must_hide_what_is_not_ones_own() -> None:
-    mistake, foreign = (reasons.REASONS[one] for one in ("it contains a mistake", "it belongs to somebody else"))
+def test_error_must_name_the_invalid_field_and_list_must_hide_foreign_data() -> None:
+    mistake, foreign = (reasons.REASONS[text] for text in ("it contains a mistake", "it belongs to somebody else"))
     unnamed = checks.Mistaken("no name", refusal(422, "invalid_request"), named="password")
-    assert "does not name password" in mismatch(is_refused_because(mistake), InvalidRequests("It", [unnamed]))
+    assert "does not mention password" in mismatch(is_refused_because(mistake), InvalidRequests("It", [unnamed]))
     assert checks.Searched("a list", answer([]), "shown", "p1").complaints(foreign) == []
     assert checks.Searched("a list", answer(["p1"]), "shown", "p1").complaints(foreign) == ["shown"]
     assert checks.Searched("a list", refusal(503, "away"), "shown", "p1").complaints(foreign)
 
 
 def test_a_race_needs_a_winner_and_reasons_for_the_others() -> None:
-    taken, one = refusal(400, "name_taken"), checks.has_one_winner()
-    assert "nobody succeeded" in mismatch(one, checks.Race([taken, taken], reasons.TAKEN, "two"))
-    assert "answered 500" in mismatch(one, checks.Race([answer(), refusal(500, "oops")], reasons.TAKEN, "two"))
+    taken, matcher = refusal(400, "name_taken"), checks.has_one_winner()
+    assert "no request succeeded" in mismatch(matcher, checks.Race([taken, taken], reasons.TAKEN, "two"))
+    assert "answered 500" in mismatch(matcher, checks.Race([answer(), refusal(500, "oops")], reasons.TAKEN, "two"))
 
 
-def test_a_limit_must_be_neither_stricter_than_agreed_nor_silent_on_the_time() -> None:
-    rate, slowed, told = Rate(attempts=2, seconds=10), guessing.is_slowed_down(), refusal(429, "too_many_attempts")
-    assert "1 passed instead of 2" in mismatch(slowed, guessing.Flood([answer(), told, told], rate))
-    assert 'the time to come back is ""' in mismatch(slowed, guessing.Flood([answer(), answer(), told], rate))
-    assert "a forged sender address" in mismatch(slowed, guessing.Flood([answer()] * 3, rate, forged=True))
+def test_rate_limit_must_allow_the_agreed_attempts_and_send_retry_after() -> None:
+    rate, matcher, rejected = Rate(attempts=2, seconds=10), guessing.is_slowed_down(), refusal(429, "too_many_attempts")
+    assert "only 1 of the 2 allowed requests passed" in mismatch(
+        matcher, guessing.Flood([answer(), rejected, rejected], rate)
+    )
+    assert 'Retry-After is ""' in mismatch(matcher, guessing.Flood([answer(), answer(), rejected], rate))
+    assert "a forged client IP address" in mismatch(matcher, guessing.Flood([answer()] * 3, rate, forged=True))
 
 
-def test_a_model_that_one_witness_does_not_know_is_named() -> None:
+def test_model_that_is_missing_or_duplicated_in_the_cluster_is_reported() -> None:
     running, route = {"name": "hf-1-model", "status": "running"}, {"providers": {"vllm": {"model_name": "hf-1-model"}}}
     labelled = [{"metadata": {"labels": {"bud.dev/endpoint": "hf-1-model"}}}]
 
     def disagreements(workloads: list[Any]) -> list[str]:
-        pages, tables = {"GET": [answer({"endpoints": [running]})]}, {"endpoint": [running]}
-        there = [fake(listed=lambda _: workloads)]
+        responses, tables = {"GET": [answer({"endpoints": [running]})]}, {"endpoint": [running]}
+        targets = [fakes.FakeTarget(workloads)]
         return witnesses.disagreements(
-            FakePlatform(pages, tables, [json.dumps(route)], current=[COMPLETED], targets=there)
+            FakePlatform(responses, tables, [json.dumps(route)], current=[COMPLETED], targets=targets)
         )
 
     assert disagreements(labelled) == []
-    assert "0 times to the cluster" in disagreements([])[0]
-    assert "2 times to the cluster" in disagreements(labelled * 2)[0]
+    assert "0 times in the cluster" in disagreements([])[0]
+    assert "2 times in the cluster" in disagreements(labelled * 2)[0]
 
 
 def test_only_a_step_that_was_finished_counts_as_repeated() -> None:
@@ -140,44 +144,50 @@ def test_only_a_step_that_was_finished_counts_as_repeated() -> None:
     assert troubles.repeated([("w1", "first")], {"w1": ["first"]})
 
 
-def test_a_form_with_a_file_can_be_read_by_anybody() -> None:
-    call = forms.cluster_step(FakePlatform(), ANNA, {"step_number": 2}, ("cluster.yaml", "kind: Config\n"))
-    form: Any = message_from_string(f"Content-Type: {call.headers['Content-Type']}\r\n\r\n{call.body}")
+def test_cluster_form_with_a_file_is_valid_multipart() -> None:
+    request = forms.cluster_step(FakePlatform(), ANNA, {"step_number": 2}, ("cluster.yaml", "kind: Config\n"))
+    form: Any = message_from_string(f"Content-Type: {request.headers['Content-Type']}\r\n\r\n{request.body}")
     number, file = form.get_payload()
     assert (number.get_payload(), file.get_filename(), file.get_payload()) == ("2", "cluster.yaml", "kind: Config\n")
 
 
-def _sidecars(health: int = 204, loaded: str = "state.redis", topic: str = "progress", shares: bool = True) -> str:
-    told = {"components": [{"name": "state", "type": loaded}], "subscriptions": [{"topic": topic}]}
-    one = sidecars.Sidecar(HttpAnswer(health, {}, "", 0, ""), HttpAnswer(200, {}, json.dumps(told), 0, ""), shares)
-    agreed = Dapr(workloads=["application"], components={"state": "state.redis"}, topics=["progress"])
-    return "; ".join(sidecars.Sidecars(agreed, {"budapp-1": one}).differences())
+def _sidecar_problems(
+    health: int = 204, loaded: str = "state.redis", topic: str = "progress", shares: bool = True
+) -> str:
+    metadata = {"components": [{"name": "state", "type": loaded}], "subscriptions": [{"topic": topic}]}
+    sidecar = sidecars.Sidecar(
+        HttpAnswer(health, {}, "", 0, ""), HttpAnswer(200, {}, json.dumps(metadata), 0, ""), shares
+    )
+    expected = Dapr(workloads=["application"], components={"state": "state.redis"}, topics=["progress"])
+    return "; ".join(sidecars.Sidecars(expected, {"budapp-1": sidecar}).differences())
 
 
-def test_a_sidecar_that_lacks_something_is_named() -> None:
-    assert _sidecars() == ""
-    assert "budapp-1 is not healthy: 500" in _sidecars(health=500)
-    assert "has loaded state: state.in-memory" in _sidecars(loaded="state.in-memory")
-    assert "they subscribe to other" in _sidecars(topic="other")
-    assert "cannot be read through another" in _sidecars(shares=False)
+def test_unhealthy_or_misconfigured_sidecar_is_reported() -> None:
+    assert _sidecar_problems() == ""
+    assert "budapp-1 is not healthy: 500" in _sidecar_problems(health=500)
+    assert "has loaded state: state.in-memory" in _sidecar_problems(loaded="state.in-memory")
+    assert "the sidecars subscribe to other instead of progress" in _sidecar_problems(topic="other")
+    assert "cannot be read through another" in _sidecar_problems(shares=False)
 
 
 def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
-    own = {one.id for one in promises().values() if one.system == "bud-stack"}
+    promise_ids = {promise.id for promise in promises().values() if promise.system == "bud-stack"}
     kinds = [part for part in document() if part.system == "bud-stack" and part.tag and not part.tag_is_fallback]
-    assert sorted(one for part in kinds for one in part.promises) == sorted(own)
+    assert sorted(promise for part in kinds for promise in part.promises) == sorted(promise_ids)
     catalogue = yaml.safe_load(
         (project_dir() / "support/holdfast_examples/bud_stack/sabotages/catalogue.yaml").read_text()
     )
-    assert own - {one for entry in catalogue for one in entry["must_fail"]} == set()
+    assert promise_ids - {promise for entry in catalogue for promise in entry["must_fail"]} == set()
 
 
-def test_what_a_scenario_makes_up_is_valid_unique_marked_with_its_run_and_removed() -> None:
+def test_generated_users_are_valid_unique_prefixed_with_the_run_and_cleaned_up() -> None:
     system, registered = FakePlatform(run="run7"), list[str]()
     del system.mark
-    system.left_data = fake(removed_by=lambda name, action, left: registered.extend([name, left.prefix]))
+    system.left_data = fake(removed_by=lambda name, action, leftover: registered.extend([name, leftover.prefix]))
     people = [system.visitor() for _ in range(20)]
-    assert len({one.email for one in people}) == len({one.password for one in people}) == 20
-    assert all(re.fullmatch(r"hf-run7-[0-9a-f-]+@example\.com", one.email) for one in people)
-    assert all(re.fullmatch(r"Aa1-\w{8,}", one.password) for one in people), "a capital, a letter, a digit and a sign"
+    assert len({person.email for person in people}) == len({person.password for person in people}) == 20
+    assert all(re.fullmatch(r"hf-run7-[0-9a-f-]+@example\.com", person.email) for person in people)
+    assert all(re.fullmatch(r"Aa1-\w{8,}", person.password) for person in people), (
+        "a capital, a letter, a digit and a sign"
+    )
     assert registered == ["remove what the scenario has made on the platform", system.mark]

@@ -1,4 +1,4 @@
-"""The platform's programs keep their contract where no cluster is needed for it."""
+"""Tests the platform's services as real processes, as far as that needs no cluster."""
 
 from __future__ import annotations
 
@@ -30,15 +30,15 @@ RUNNING = """WITH work AS (INSERT INTO workflow (type, total_steps, status, crea
 @pytest.fixture(scope="module")
 @marks_tests("servers")
 def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
-    """One for all tests: each has customers of its own."""
-    # Not in pytest's own folder: it is closed to the database's user.
-    with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as ending:
+    """One platform for all tests, each of which creates its own customers."""
+    # The database's user cannot access pytest's temporary folder.
+    with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as exit_stack:
         Path(folder).chmod(0o755)
-        yield Platform(Path(folder), tmp_path_factory.mktemp("platform"), ending)
+        yield Platform(Path(folder), tmp_path_factory.mktemp("platform"), exit_stack)
 
 
 class Customer:
-    """Has a running model, and a key for it."""
+    """A new customer with a running model and an API key for it."""
 
     def __init__(self, platform: Platform) -> None:
         self._platform, self.token, self.model = platform, platform.log_in()["access_token"], secrets.token_hex(4)
@@ -50,15 +50,19 @@ class Customer:
         ]
 
     def asks(self, text: str = "Hello", model: str = "") -> int:
+        """Send an inference request, and return the HTTP status."""
         question = {"model": model or self.model, "messages": [{"content": text}], "max_tokens": 1}
         return self._platform.ask("POST /v1/chat/completions", self.key["key"], question, "gateway").status_code
 
     def usage(self) -> list[int]:
-        told = self._platform.ask("POST /metrics/inferences/list", self.token, {"from_date": "2000-01-01T00:00:00Z"})
-        return [one["status_code"] for one in told.json()["items"]]
+        """Return the HTTP status in each of the customer's usage records."""
+        response = self._platform.ask(
+            "POST /metrics/inferences/list", self.token, {"from_date": "2000-01-01T00:00:00Z"}
+        )
+        return [record["status_code"] for record in response.json()["items"]]
 
 
-def test_of_ten_renewals_with_one_code_one_wins_and_a_log_out_ends_the_session(platform: Platform) -> None:
+def test_only_one_concurrent_refresh_succeeds_and_logout_ends_the_session(platform: Platform) -> None:
     session = platform.log_in()
     code = {"refresh_token": session["refresh_token"]}
     with ThreadPoolExecutor(10) as threads:
@@ -66,12 +70,12 @@ def test_of_ten_renewals_with_one_code_one_wins_and_a_log_out_ends_the_session(p
             threads.map(lambda _: platform.ask("POST /auth/refresh-token", body=code).status_code, range(10))
         )
     assert sorted(statuses) == [200] + [401] * 9
-    assert platform.ask("GET /users/me", session["refresh_token"]).status_code == 401, "a code is no access"
+    assert platform.ask("GET /users/me", session["refresh_token"]).status_code == 401, "not an access token"
     assert platform.ask("POST /auth/logout", body=code).status_code == 200
     assert platform.ask("GET /users/me", session["access_token"]).json()["error"]["code"] == "session_ended"
 
 
-def test_a_key_opens_only_its_own_models_and_each_question_leaves_one_record(platform: Platform) -> None:
+def test_api_key_reaches_only_its_own_models_and_each_request_is_recorded_once(platform: Platform) -> None:
     anna, ben = Customer(platform), Customer(platform)
     assert [anna.asks(), anna.asks("#fail"), anna.asks(model=ben.model), ben.asks()] == [200, 502, 404, 200]
     until(lambda: anna.usage() == [200, 502] and ben.usage() == [200])
@@ -80,7 +84,7 @@ def test_a_key_opens_only_its_own_models_and_each_question_leaves_one_record(pla
     until(lambda: anna.asks() == 401)
 
 
-def test_questions_are_answered_without_the_cache_and_recorded_when_it_is_back_empty(platform: Platform) -> None:
+def test_inference_works_while_redis_is_down_and_is_recorded_afterwards(platform: Platform) -> None:
     anna = Customer(platform)
     assert anna.asks() == 200
     until(anna.usage)
@@ -93,41 +97,41 @@ def test_questions_are_answered_without_the_cache_and_recorded_when_it_is_back_e
     until(lambda: anna.asks() == 200)
 
 
-def test_work_goes_on_after_a_crash_fails_with_its_reason_and_never_changes_again(platform: Platform) -> None:
+def test_workflow_survives_a_crash_fails_with_its_reason_and_ignores_late_messages(platform: Platform) -> None:
     token, service = platform.log_in(OPERATOR)["access_token"], platform.programs["cluster"]
     form = {"step_number": "3", "workflow_total_steps": "3", "name": secrets.token_hex(4), "trigger_workflow": "true"}
-    with service.frozen():  # so the order is sent again, to its successor
-        told = platform.ask(
+    with service.frozen():  # so that the job request is retried after the restart
+        response = platform.ask(
             "POST /clusters/clusters", token, data=form, files={"configuration_file": ("a.yaml", NOWHERE)}
         )
     service.kill()
     service.start()
-    workflow = told.raise_for_status().json()["workflow_id"]
+    workflow = response.raise_for_status().json()["workflow_id"]
 
-    def shown() -> Any:
+    def fetch_workflow() -> Any:
         return platform.ask(f"GET /workflows/{workflow}", token).json()
 
-    until(lambda: shown()["status"] == "failed")
-    assert shown()["reason"] == "The cluster is not reachable"
-    before, content = shown(), {"status": "COMPLETED", "result": {"steps": {}}}
+    until(lambda: fetch_workflow()["status"] == "failed")
+    assert fetch_workflow()["reason"] == "The cluster is not reachable"
+    before, content = fetch_workflow(), {"status": "COMPLETED", "result": {"steps": {}}}
     late = {"id": "late", "data": {"payload": {"workflow_id": workflow, "event": "results", "content": content}}}
     assert platform.ask("POST /notifications", body=late).status_code == 403
     assert platform.ask("POST /notifications", body=late, headers={"x-app-api-token": PASSWORD}).status_code == 200
-    assert shown() == before
-    logs = "".join(one.log() for one in platform.programs.values())
+    assert fetch_workflow() == before
+    logs = "".join(program.log() for program in platform.programs.values())
     assert [secret for secret in (PASSWORD, "what-opens-the-cluster", token) if secret in logs] == []
 
 
-def test_a_cluster_that_is_gone_can_be_removed_with_the_models_that_wait_for_it(platform: Platform) -> None:
+def test_unreachable_cluster_can_be_removed_despite_pending_model_removals(platform: Platform) -> None:
     token, model = platform.log_in(OPERATOR)["access_token"], Customer(platform).model
-    removing = "UPDATE endpoint SET status = 'deleting' WHERE name = %s RETURNING cluster_id"
-    cluster = platform.rows(removing, model)[0]["cluster_id"]
+    mark_deleting = "UPDATE endpoint SET status = 'deleting' WHERE name = %s RETURNING cluster_id"
+    cluster = platform.rows(mark_deleting, model)[0]["cluster_id"]
     assert platform.ask(f"POST /clusters/{cluster}/delete-workflow", token).json()["error"]["code"] == "in_use"
     platform.rows("UPDATE cluster SET status = 'not_available' WHERE id = %s RETURNING id", cluster)
     assert platform.ask(f"POST /clusters/{cluster}/delete-workflow", token).status_code == 200
 
 
-def test_without_the_database_people_are_told_so(platform: Platform) -> None:
+def test_application_stays_ready_and_reports_a_database_outage(platform: Platform) -> None:
     token = platform.log_in()["access_token"]
     platform.database.stop()
     try:
@@ -143,16 +147,16 @@ def test_the_cheapest_cluster_with_room_comes_first(monkeypatch: pytest.MonkeyPa
     model = {"need_cpu_m": 20, "need_memory_mi": 64, "capacity": 4, "tokens_per_second": 200, "ttft_ms": 20}
 
     def cluster(name: str, pods: int, price: float) -> Any:
-        room = {"cpu_m": 200, "memory_mi": 512, "pods": pods}
-        return {"id": name, "status": "available", "free": room, "whole": room, "price_per_core_hour": price}
+        capacity = {"cpu_m": 200, "memory_mi": 512, "pods": pods}
+        return {"id": name, "status": "available", "free": capacity, "whole": capacity, "price_per_core_hour": price}
 
     clusters = [cluster("dear", 8, 2), cluster("full", 1, 0.5), cluster("tight", 2, 1), cluster("roomy", 3, 1)]
-    found = sim.suggest(sim.Wish(pretrained_model_uri="any", output_tokens=1, concurrency=5), model, clusters)
-    assert [one["cluster_id"] for one in found["recommendations"]] == ["roomy", "tight", "dear"]
+    result = sim.suggest(sim.Wish(pretrained_model_uri="any", output_tokens=1, concurrency=5), model, clusters)
+    assert [offer["cluster_id"] for offer in result["recommendations"]] == ["roomy", "tight", "dear"]
 
 
 @pytest.mark.parametrize(
-    ("quantity", "unit", "whole"), [("2", "m", 2000), ("667m", "m", 667), ("1Gi", "Mi", 1024), ("2047Ki", "Mi", 1)]
+    ("quantity", "unit", "expected"), [("2", "m", 2000), ("667m", "m", 667), ("1Gi", "Mi", 1024), ("2047Ki", "Mi", 1)]
 )
-def test_quantities_are_read_as_kubernetes_writes_them(quantity: str, unit: str, whole: int) -> None:
-    assert amount(quantity, UNITS[unit]) == whole
+def test_quantities_are_read_as_kubernetes_writes_them(quantity: str, unit: str, expected: int) -> None:
+    assert amount(quantity, UNITS[unit]) == expected

@@ -1,4 +1,4 @@
-"""Where DAPR_URL is empty, the services keep messages and shared values in Redis themselves, as Dapr would."""
+"""If DAPR_URL is empty, the services store messages and shared state directly in Redis, in Dapr's format."""
 
 from __future__ import annotations
 
@@ -20,32 +20,32 @@ from ref_testing import PYTHON, until
 from support.tests.marks import marks_tests
 
 GROUP = "budapp"
-BEGUN = """INSERT INTO workflow (type, total_steps, created_by, triggered_at, accepted_at)
+INSERT_WORKFLOW = """INSERT INTO workflow (type, total_steps, created_by, triggered_at, accepted_at)
   SELECT 'cluster_onboarding', 3, id, now(), now() FROM account WHERE email = %s RETURNING id::text"""
 
 
 @pytest.fixture(scope="module")
 @marks_tests("servers")
 def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
-    """One for all tests: each has workflows of its own."""
-    # Not in pytest's own folder: it is closed to the database's user.
-    with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as ending:
+    """One platform for all tests, each of which creates its own workflows."""
+    # The database's user cannot access pytest's temporary folder.
+    with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as exit_stack:
         Path(folder).chmod(0o755)
-        yield Platform(Path(folder), tmp_path_factory.mktemp("platform"), ending, sidecars=False)
+        yield Platform(Path(folder), tmp_path_factory.mktemp("platform"), exit_stack, sidecars=False)
 
 
-class Work:
-    """A workflow, as the operator sees it. Unless it is ordered, the cluster service knows nothing of it."""
+class Workflow:
+    """A workflow, as the operator sees it. Unless `submitted`, it exists only in the application's database."""
 
-    def __init__(self, platform: Platform, *, ordered: bool = False) -> None:
+    def __init__(self, platform: Platform, *, submitted: bool = False) -> None:
         self._platform, self._token = platform, platform.log_in(OPERATOR)["access_token"]
-        self.id: str = self._order() if ordered else platform.rows(BEGUN, OPERATOR)[0]["id"]
+        self.id: str = self._submit() if submitted else platform.rows(INSERT_WORKFLOW, OPERATOR)[0]["id"]
 
-    def _order(self) -> Any:
+    def _submit(self) -> Any:
         form = {"step_number": "3", "workflow_total_steps": "3", "trigger_workflow": "true"}
         form, files = form | {"name": secrets.token_hex(4)}, {"configuration_file": ("a.yaml", NOWHERE)}
-        told = self._platform.ask("POST /clusters/clusters", self._token, data=form, files=files)
-        return told.raise_for_status().json()["workflow_id"]
+        response = self._platform.ask("POST /clusters/clusters", self._token, data=form, files=files)
+        return response.raise_for_status().json()["workflow_id"]
 
     def shown(self) -> Any:
         return self._platform.ask(f"GET /workflows/{self.id}", self._token).raise_for_status().json()
@@ -58,7 +58,7 @@ class Work:
         return events["eta"]
 
     def end(self, status: str = "FAILED") -> None:
-        """Adds its last message to the stream."""
+        """Add the workflow's final message to the stream."""
         payload = {"workflow_id": self.id, "event": "results", "content": {"status": status, "result": {"steps": {}}}}
         send(self._platform, json.dumps({"id": secrets.token_hex(4), "data": {"payload": payload}}))
 
@@ -74,19 +74,19 @@ def send(platform: Platform, text: str) -> None:
 
 
 def events(platform: Platform, topic: str, mark: str) -> list[Any]:
-    """The CloudEvents of a stream in which the mark occurs."""
+    """Return the stream's CloudEvents that contain the text `mark`."""
     texts = [text for _, (field, text) in platform.in_cache("XRANGE", topic, "-", "+") if field == "data"]
     return [json.loads(text) for text in texts if mark in text]
 
 
 def pending(platform: Platform) -> Any:
-    """How many messages the consumer group has read and not acknowledged."""
+    """Return how many messages the consumer group has read but not acknowledged."""
     return platform.in_cache("XPENDING", sidecar.PROGRESS, GROUP)[0]
 
 
 @contextmanager
-def cache_away(platform: Platform) -> Iterator[None]:
-    """It comes back empty."""
+def redis_down(platform: Platform) -> Iterator[None]:
+    """Kill Redis, and restart it without its data on exit."""
     platform.cache.kill()
     platform.cache.wait()
     try:
@@ -98,49 +98,50 @@ def cache_away(platform: Platform) -> Iterator[None]:
 
 def consumer_group_exists(platform: Platform) -> bool:
     try:
-        return [one["name"] for one in platform.in_cache("XINFO", "GROUPS", sidecar.PROGRESS)] == [GROUP]
+        return [group["name"] for group in platform.in_cache("XINFO", "GROUPS", sidecar.PROGRESS)] == [GROUP]
     except subprocess.CalledProcessError:
         return False
 
 
 @contextmanager
 def application_with(platform: Platform, **settings: str) -> Iterator[None]:
+    """Run the application with these additional settings while the context is open."""
     app = platform.programs["app"]
 
-    def restart(told: dict[str, str]) -> None:
+    def restart(environment: dict[str, str]) -> None:
         app.kill()
-        app.settings = told
+        app.settings = environment
         app.start()
         until(app.ready)
 
-    usual = app.settings
-    restart(usual | settings)
+    original = app.settings
+    restart(original | settings)
     try:
         yield
     finally:
-        restart(usual)
+        restart(original)
 
 
-def test_the_limits_are_those_of_the_sidecars() -> None:
+def test_stream_settings_match_those_of_the_dapr_component() -> None:
     component = yaml.safe_load(yaml.safe_load((HOME / "manifests" / "dapr.yaml").read_text())["data"]["messages.yaml"])
-    told = {one["name"]: one.get("value") for one in component["spec"]["metadata"]}
-    own = {
+    dapr_settings = {setting["name"]: setting.get("value") for setting in component["spec"]["metadata"]}
+    expected = {
         "consumerID": GROUP,
         "concurrency": str(direct.AT_ONCE),
         "maxLenApprox": str(messages.KEPT),
         "processingTimeout": f"{messages.AGAIN_MS / 1000:g}s",
     }
-    assert {name: told[name] for name in own} == own
+    assert {name: dapr_settings[name] for name in expected} == expected
 
 
 def test_progress_and_remaining_time_are_stored_as_dapr_stores_them(platform: Platform) -> None:
-    work = Work(platform, ordered=True)
-    until(work.has_failed)
-    assert work.shown()["reason"] == "The cluster is not reachable"
+    workflow = Workflow(platform, submitted=True)
+    until(workflow.has_failed)
+    assert workflow.shown()["reason"] == "The cluster is not reachable"
     until(lambda: pending(platform) == 0)
-    sent = events(platform, sidecar.PROGRESS, work.id)
-    arrived = platform.rows("SELECT event_id FROM workflow_event WHERE workflow_id = %s", work.id)
-    assert {one["id"] for one in sent} == {row["event_id"] for row in arrived}
+    sent = events(platform, sidecar.PROGRESS, workflow.id)
+    arrived = platform.rows("SELECT event_id FROM workflow_event WHERE workflow_id = %s", workflow.id)
+    assert {event["id"] for event in sent} == {row["event_id"] for row in arrived}
     assert {name: value for name, value in sent[0].items() if name not in ("id", "time", "data")} == {
         "specversion": "1.0",
         "source": "budcluster",
@@ -149,42 +150,46 @@ def test_progress_and_remaining_time_are_stored_as_dapr_stores_them(platform: Pl
         "pubsubname": "messages",
         "topic": "budAppMessages",
     }
-    begun = sum(one["data"]["payload"]["content"]["status"] == "STARTED" for one in sent)
-    stored = platform.in_cache("HGETALL", f"eta:{work.id}")
-    assert (stored.keys(), stored["version"], stored["data"].isdigit()) == ({"data", "version"}, str(begun), True)
-    assert 0 < platform.in_cache("TTL", f"eta:{work.id}") <= sidecar.KEPT_S
+    started_steps = sum(event["data"]["payload"]["content"]["status"] == "STARTED" for event in sent)
+    stored = platform.in_cache("HGETALL", f"eta:{workflow.id}")
+    assert (stored.keys(), stored["version"], stored["data"].isdigit()) == (
+        {"data", "version"},
+        str(started_steps),
+        True,
+    )
+    assert 0 < platform.in_cache("TTL", f"eta:{workflow.id}") <= sidecar.KEPT_S
 
 
 def test_the_application_shows_a_shared_value(platform: Platform) -> None:
-    work = Work(platform)
-    assert work.eta() is None
-    platform.in_cache("HSET", f"eta:{work.id}", "data", "7", "version", "1")
-    assert work.eta() == 7
+    workflow = Workflow(platform)
+    assert workflow.eta() is None
+    platform.in_cache("HSET", f"eta:{workflow.id}", "data", "7", "version", "1")
+    assert workflow.eta() == 7
 
 
-def test_a_message_that_cannot_be_handled_stays_pending_and_comes_again(platform: Platform) -> None:
-    work, app = Work(platform), platform.programs["app"]
+def test_message_that_cannot_be_handled_stays_pending_and_is_redelivered(platform: Platform) -> None:
+    workflow, app = Workflow(platform), platform.programs["app"]
     before = len(app.events("message_postponed"))
-    with work.locked():
-        work.end()
+    with workflow.locked():
+        workflow.end()
         until(lambda: len(app.events("message_postponed")) > before)
-        assert (pending(platform), work.has_failed()) == (1, False)
-    until(lambda: work.has_failed() and pending(platform) == 0)
-    assert events(platform, sidecar.SET_ASIDE, work.id) == []
+        assert (pending(platform), workflow.has_failed()) == (1, False)
+    until(lambda: workflow.has_failed() and pending(platform) == 0)
+    assert events(platform, sidecar.SET_ASIDE, workflow.id) == []
 
 
-def test_a_message_of_a_crashed_instance_goes_to_another(platform: Platform) -> None:
-    work = Work(platform)
-    with work.locked():
-        work.end()
+def test_message_of_a_crashed_pod_is_claimed_by_another(platform: Platform) -> None:
+    workflow = Workflow(platform)
+    with workflow.locked():
+        workflow.end()
         until(lambda: pending(platform) == 1)
         platform.programs["app"].kill()
     with application_with(platform, HOSTNAME="successor"):
-        until(lambda: work.has_failed() and pending(platform) == 0)
+        until(lambda: workflow.has_failed() and pending(platform) == 0)
 
 
 def test_the_sabotage_that_acknowledges_too_early_loses_a_message(platform: Platform) -> None:
-    lost, later = Work(platform), Work(platform)
+    lost, later = Workflow(platform), Workflow(platform)
     with application_with(platform, SABOTAGE="acknowledge-before-handling"), lost.locked():
         lost.end()
         later.end()
@@ -192,40 +197,44 @@ def test_the_sabotage_that_acknowledges_too_early_loses_a_message(platform: Plat
     assert (pending(platform), lost.has_failed()) == (0, False)
 
 
-def test_unreadable_messages_are_set_aside_and_hold_up_no_others(platform: Platform) -> None:
-    work, mark = Work(platform), secrets.token_hex(4)
-    work.end(f"{mark}?")
+def test_malformed_messages_are_dead_lettered_and_block_no_others(platform: Platform) -> None:
+    workflow, mark = Workflow(platform), secrets.token_hex(4)
+    workflow.end(f"{mark}?")
     send(platform, json.dumps({"id": mark, "data": '{"payl'}))
     send(platform, f"no CloudEvent {mark}")
-    work.end()
-    until(lambda: work.has_failed() and pending(platform) == 0)
-    errors = [one["data"]["error"] for one in events(platform, sidecar.SET_ASIDE, mark)]
+    workflow.end()
+    until(lambda: workflow.has_failed() and pending(platform) == 0)
+    errors = [event["data"]["error"] for event in events(platform, sidecar.SET_ASIDE, mark)]
     assert errors == ["ValidationError", "TypeError", "JSONDecodeError"]
 
 
-def test_a_code_is_mailed_and_without_the_cache_nobody_learns_who_has_an_account(platform: Platform) -> None:
+def test_reset_code_is_emailed_and_a_redis_outage_does_not_reveal_accounts(platform: Platform) -> None:
     unknown = f"{secrets.token_hex(4)}@example.com"
     both = (OPERATOR, unknown)
 
-    def answers() -> list[int]:
-        return [platform.ask("POST /users/reset-password", body={"email": one}).status_code for one in both]
+    def request_reset_codes() -> list[int]:
+        return [platform.ask("POST /users/reset-password", body={"email": email}).status_code for email in both]
 
-    assert answers() == [200, 200]
+    assert request_reset_codes() == [200, 200]
     (mail,) = events(platform, sidecar.MAILS, "reset-password")
     assert (mail["source"], mail["data"]["to"], bool(mail["data"]["token"])) == ("budapp", OPERATOR, True)
-    with cache_away(platform):
-        assert answers() == [503, 503]
+    with redis_down(platform):
+        assert request_reset_codes() == [503, 503]
 
 
-def test_work_waits_for_the_cache_and_ends_when_it_is_back_empty(platform: Platform) -> None:
-    with cache_away(platform):
-        work = Work(platform, ordered=True)
-        until(lambda: platform.programs["cluster"].events("eta_not_stored", workflow_id=work.id))
-        assert work.shown()["status"] == "in_progress"
-    until(work.has_failed)
+def test_workflow_waits_for_redis_and_ends_after_it_restarts_empty(platform: Platform) -> None:
+    with redis_down(platform):
+        workflow = Workflow(platform, submitted=True)
+        until(lambda: platform.programs["cluster"].events("eta_not_stored", workflow_id=workflow.id))
+        assert workflow.shown()["status"] == "in_progress"
+    until(workflow.has_failed)
 
 
 def test_the_cluster_service_does_not_start_without_the_password_of_the_cache(platform: Platform) -> None:
-    told = {name: value for name, value in platform.programs["cluster"].settings.items() if name != "REDIS_PASSWORD"}
-    ended = subprocess.run([PYTHON, "-m", "bud_stack.cluster"], env=told, capture_output=True, text=True, timeout=60)
-    assert (ended.returncode, ended.stderr.strip()) == (1, "setting REDIS_PASSWORD: Field required")
+    environment = {
+        name: value for name, value in platform.programs["cluster"].settings.items() if name != "REDIS_PASSWORD"
+    }
+    process = subprocess.run(
+        [PYTHON, "-m", "bud_stack.cluster"], env=environment, capture_output=True, text=True, timeout=60
+    )
+    assert (process.returncode, process.stderr.strip()) == (1, "setting REDIS_PASSWORD: Field required")

@@ -1,1 +1,1 @@
-"""A platform for AI models: six services, and the program of a deployed model."""
+"""A platform that deploys and serves AI models: six services, and the server that runs a deployed model."""

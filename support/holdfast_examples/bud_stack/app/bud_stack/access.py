@@ -1,4 +1,4 @@
-"""What opens something: passwords, access keys, and the access files of clusters."""
+"""Credentials: hashing of passwords and API keys, and parsing of kubeconfigs."""
 
 import base64
 import hashlib
@@ -12,31 +12,33 @@ HASHER = PasswordHasher(time_cost=1, memory_cost=8 * 1024, parallelism=1)  # one
 
 
 def digest(secret: str) -> str:
-    """What is kept of an access key or a mailed code; both are too long to be guessed."""
+    """Return the hash under which an API key or a reset code is stored. Both are too long to guess, so SHA-256
+    suffices.
+    """
     return hashlib.sha256(f"bud-{secret}".encode()).hexdigest()
 
 
 @dataclass(frozen=True)
 class AccessFile:
-    """What a kubeconfig says under its current context."""
+    """The connection details of a kubeconfig's current context."""
 
     server: str
     namespace: str
-    authority: str  # certificates in PEM; empty: those that everybody trusts
+    authority: str  # CA certificates in PEM format; if empty, the system's are used
     token: str = field(repr=False)
 
     @classmethod
     def read(cls, text: str) -> "AccessFile":
-        """Raises ValueError with what is wrong, in words for people."""
+        """Parse a kubeconfig. Raise ValueError with a phrase for the user, such as "is empty"."""
         try:
-            whole = yaml.safe_load(text)
+            config = yaml.safe_load(text)
         except yaml.YAMLError:
             raise ValueError("cannot be read") from None
-        if not isinstance(whole, dict):
-            raise ValueError("cannot be read" if whole else "is empty")
-        context = _named(whole, "context", whole.get("current-context"), "cluster")
-        cluster = _named(whole, "cluster", context["cluster"], "server")
-        user = _named(whole, "user", context.get("user"), "token")
+        if not isinstance(config, dict):
+            raise ValueError("cannot be read" if config else "is empty")
+        context = _find_entry(config, "context", config.get("current-context"), "cluster")
+        cluster = _find_entry(config, "cluster", context["cluster"], "server")
+        user = _find_entry(config, "user", context.get("user"), "token")
         try:
             authority = base64.b64decode(cluster.get("certificate-authority-data", "")).decode()
         except (TypeError, ValueError):
@@ -44,8 +46,11 @@ class AccessFile:
         return cls(str(cluster["server"]), str(context.get("namespace", "default")), authority, str(user["token"]))
 
 
-def _named(whole: dict[str, Any], kind: str, name: object, needed: str) -> dict[str, Any]:
+def _find_entry(config: dict[str, Any], kind: str, name: object, required_key: str) -> dict[str, Any]:
+    """Return a kubeconfig's named context, cluster or user. Raise ValueError if it or its required key is missing."""
     try:
-        return next(dict(one[kind]) for one in whole[f"{kind}s"] if one["name"] == name and one[kind][needed])
+        return next(
+            dict(entry[kind]) for entry in config[f"{kind}s"] if entry["name"] == name and entry[kind][required_key]
+        )
     except (LookupError, StopIteration, TypeError):
         raise ValueError(f"names no {kind}") from None

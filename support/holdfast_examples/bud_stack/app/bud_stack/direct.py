@@ -1,6 +1,6 @@
-"""What a sidecar does, for a service that has none: messages and shared values in the cache, in the format of Dapr.
+"""Pub/sub and shared state directly in Redis, in Dapr's format, for a service without a sidecar.
 
-A service has no sidecar when DAPR_URL is empty. All of this raises RedisError when the cache is away.
+A service has no sidecar if DAPR_URL is empty. These functions raise RedisError if Redis is down.
 """
 
 import json
@@ -15,15 +15,15 @@ from ref_common.background import again_and_again
 from bud_stack import messages, sidecar
 from bud_stack.settings import Cached
 
-AT_ONCE = 1  # messages that an instance takes, so that steps are shown in their order
+AT_ONCE = 1  # a pod reads one message at a time, so that steps are shown in order
 
 
-def publish(cache: Any, source: str, topic: str, name: str, data: Any) -> Any:
-    """Adds a message with this id to the stream of its topic. With an asynchronous client, the result is awaited."""
+def publish(cache: Any, source: str, topic: str, message_id: str, data: Any) -> Any:
+    """Add a message to its topic's Redis stream. With an asynchronous client, await the result."""
     return cache.xadd(
         **messages.entry(
             topic,
-            name,
+            message_id,
             data,
             source=source,
             type="com.dapr.event.sent",
@@ -38,17 +38,17 @@ def publish(cache: Any, source: str, topic: str, name: str, data: Any) -> Any:
 def subscription(
     settings: Cached, topic: str, handle: Callable[[str, Any], Awaitable[None]]
 ) -> AbstractAsyncContextManager[None]:
-    """While it is open, the instance is a member of the consumer group that is called like its service."""
+    """Return a context manager that consumes a topic in the background, in the service's consumer group."""
     return again_and_again(messages.Reader(settings, topic, handle, AT_ONCE).read, pause_s=1)
 
 
-def keep(cache: Any, key: str, content: Any) -> None:
-    """Stores a value for a while, as a hash of its JSON and its version. It blocks."""
-    whole = cache.pipeline(transaction=True)
-    whole.hset(key, "data", to_json(content)).hincrby(key, "version").expire(key, sidecar.KEPT_S).execute()
+def keep(cache: Any, key: str, value: Any) -> None:
+    """Store a value with an expiry, as a Redis hash of its JSON and a version. This needs a synchronous client."""
+    pipeline = cache.pipeline(transaction=True)
+    pipeline.hset(key, "data", to_json(value)).hincrby(key, "version").expire(key, sidecar.KEPT_S).execute()
 
 
 async def kept(cache: Any, key: str) -> Any:
-    """A stored value; None when there is none."""
+    """Return a value from the shared state in Redis, or None if the key does not exist."""
     text = await cache.hget(key, "data")
     return json.loads(text) if text else None

@@ -1,4 +1,4 @@
-"""A deployed model: its answers follow from its name and the question, and it counts every question."""
+"""The server of a deployed model. It derives completions from the model's name and the prompt, and counts requests."""
 
 import asyncio
 import hashlib
@@ -17,23 +17,23 @@ from starlette.routing import Route
 
 from bud_stack.settings import Listening
 
-FIRST_WORD_S = 0.02  # before the first word of an answer
-HANG_S = 60  # longer than anybody waits
-CRASH_S = 1  # after its start, for a model that crashes
+FIRST_WORD_S = 0.02  # the time to the first token
+HANG_S = 60  # longer than any client's timeout
+CRASH_S = 1  # how long a model with the defect "crash" runs
 
 
 class Card(BaseModel):
-    """Everything that there is to a model."""
+    """A model card: the complete definition of a fake model."""
 
     name: str
-    capacity: int = 4  # questions at a time
+    capacity: int = 4  # concurrent requests
     tokens_per_second: int = 200
     start_s: float = 2
     defect: Literal["", "never-ready", "crash", "mute"] = ""
 
 
 class Engine(Listening):
-    """Of this program."""
+    """The settings of a model's server."""
 
     service_name: str = "engine"
     port: int = 8000
@@ -47,54 +47,58 @@ class Said(BaseModel):
 
 
 class Question(BaseModel):
-    """The last message is answered."""
+    """The body of a chat completion request. Its last message is the prompt."""
 
     messages: list[Said] = Field(min_length=1)
-    max_tokens: int = Field(16, ge=1, le=512)  # words: a short answer, and one of some seconds
+    max_tokens: int = Field(16, ge=1, le=512)  # the maximum takes a few seconds
 
 
 class Model:
-    """One instance."""
+    """The HTTP handlers and request counters of one model pod."""
 
     def __init__(self, settings: Engine) -> None:
-        self._card, self._pod, self._begun = settings.card, settings.pod_name, time.monotonic()
-        self._places, self._counted = asyncio.Semaphore(settings.card.capacity), Counter[str]()
+        self._card = settings.card
+        self._pod = settings.pod_name
+        self._started_at = time.monotonic()
+        self._slots = asyncio.Semaphore(settings.card.capacity)
+        self._counts = Counter[str]()
 
     async def why_not_ready(self) -> str:
-        """Empty as soon as it has started."""
-        starting = time.monotonic() - self._begun < self._card.start_s or self._card.defect == "never-ready"
+        """Return why the pod is not ready, or "" once the model has loaded."""
+        starting = time.monotonic() - self._started_at < self._card.start_s or self._card.defect == "never-ready"
         return "the model is being loaded" if starting else ""
 
     async def answer(self, request: Request) -> Response:
-        """A question that begins with #fail is answered with an error, one with #hang not at all."""
-        self._counted["total"] += 1
-        question, card = await pages.read(request, Question), self._card
-        text = question.messages[-1].content
-        if text.startswith("#hang"):
+        """Return a chat completion. A prompt that starts with "#fail" gets an error, and one with "#hang" hangs."""
+        self._counts["total"] += 1
+        body, card = await pages.read(request, Question), self._card
+        prompt = body.messages[-1].content
+        if prompt.startswith("#hang"):
             await asyncio.sleep(HANG_S)
-        if text.startswith(("#fail", "#hang")) or card.defect == "mute":
-            self._counted["failed"] += 1
+        if prompt.startswith(("#fail", "#hang")) or card.defect == "mute":
+            self._counts["failed"] += 1
             raise Refusal(500, "model_error", "The model has failed.")
-        async with self._places:
-            await asyncio.sleep(FIRST_WORD_S + question.max_tokens / card.tokens_per_second)
-        digests = (hashlib.sha256(f"{card.name}|{text}|{place}".encode()) for place in range(question.max_tokens))
-        message = {
-            "role": "assistant",
-            "content": " ".join(one.hexdigest()[:6] for one in digests),
-        }  # six digits a word
-        read, written = len(text.split()), question.max_tokens
-        self._counted["succeeded"] += 1
+        async with self._slots:
+            await asyncio.sleep(FIRST_WORD_S + body.max_tokens / card.tokens_per_second)
+        digests = (hashlib.sha256(f"{card.name}|{prompt}|{index}".encode()) for index in range(body.max_tokens))
+        message = {"role": "assistant", "content": " ".join(digest.hexdigest()[:6] for digest in digests)}
+        prompt_tokens, completion_tokens = len(prompt.split()), body.max_tokens
+        self._counts["succeeded"] += 1
         return JSONResponse(
             {
                 "choices": [{"index": 0, "message": message, "finish_reason": "length"}],
-                "usage": {"prompt_tokens": read, "completion_tokens": written, "total_tokens": read + written},
+                "usage": {
+                    "prompt_tokens": prompt_tokens,
+                    "completion_tokens": completion_tokens,
+                    "total_tokens": prompt_tokens + completion_tokens,
+                },
             }
         )
 
     async def calls(self, _request: Request) -> Response:
-        """What it has been asked since it started."""
-        counted = {name: self._counted[name] for name in ("total", "succeeded", "failed")}
-        return JSONResponse({"model": self._card.name, "pod": self._pod, **counted})
+        """Return how many inference requests this pod has received, completed and failed since it started."""
+        counts = {name: self._counts[name] for name in ("total", "succeeded", "failed")}
+        return JSONResponse({"model": self._card.name, "pod": self._pod, **counts})
 
 
 def main() -> None:

@@ -1,4 +1,4 @@
-"""budgateway: lets in whoever has a key, passes the question on to the model, and leaves one record of it."""
+"""budgateway: checks API keys, forwards inference requests to the models, and records the usage of each."""
 
 import asyncio
 import itertools
@@ -30,65 +30,74 @@ from bud_stack.settings import Cached
 from bud_stack.web import Json
 
 INFERENCES = Counter("bud_gateway_inferences_total", "Questions that were passed on", ["outcome"])
-LARGEST = 2**20  # bytes of a question
-WAITING = 10_000  # records that are kept while the cache is away: eight minutes at the promised pace
-SENDING_S = 0.1  # between two deliveries of records
-ABOUT = "__metadata__"  # what the entry of a key has beside the names that it opens
+LARGEST = 2**20  # bytes of a request's body
+WAITING = 10_000  # usage records that are buffered while Redis is down: eight minutes at the promised rate
+SENDING_S = 0.1  # between two flushes of that buffer
+ABOUT = "__metadata__"  # the only field of an API key's entry that is not a model's name
 
 
 class Gateway(Cached):
-    """Of this program."""
+    """The settings of budgateway."""
 
     service_name: str = "budgateway"
     port: int = 3000
 
 
 class Table:
-    """Keys and routes, as budapp has written them into the cache. Without the cache the last ones stay in force."""
+    """An in-memory copy of the API keys and routes that budapp writes to Redis. It stays in use while Redis
+    is down.
+    """
 
     def __init__(self, settings: Gateway) -> None:
         self.cache: Any = Redis(**messages.place_of_cache(settings, messages.GATEWAY_TABLES))
         self.known: dict[str, Json] = {}
-        self._remembers = settings.gateway_table_mode == "memory"
+        self._uses_memory = settings.gateway_table_mode == "memory"
 
     async def refresh(self) -> None:
-        """Everything anew."""
+        """Reload all API keys and routes from Redis."""
         names = await self.cache.keys()
         values = await self.cache.mget(names) if names else []
         self.known = {name: json.loads(value) for name, value in zip(names, values, strict=True) if value}
 
-    async def entry(self, name: str, having: str) -> Json | None:
-        """One that is unknown, or lacks a field, is looked up at once. Raises Refusal 503 when nobody can tell."""
-        known = self.known.get(name) if self._remembers else None
-        if known and having in known:
-            return known
+    async def entry(self, name: str, required_field: str) -> Json | None:
+        """Return the entry of an API key or a route, or None if it does not exist.
+
+        Read it from Redis unless the copy in memory has the required field. Raise Refusal 503 if Redis is down and
+        there is no copy.
+        """
+        cached = self.known.get(name) if self._uses_memory else None
+        if cached and required_field in cached:
+            return cached
         try:
-            found: Json | None = json.loads(await self.cache.get(name) or "null")
+            fetched: Json | None = json.loads(await self.cache.get(name) or "null")
         except RedisError as error:
-            if known:
-                return known
+            if cached:
+                return cached
             raise Refusal(503, "cache_unavailable", "Nobody can tell at the moment what this key opens.") from error
-        self.known |= {name: found} if found else {}
-        return found
+        if fetched:
+            self.known[name] = fetched
+        return fetched
 
 
 class Records:
-    """What is to be told to budmetrics; a question never waits for it."""
+    """A buffer of usage records for budmetrics, so that no inference request has to wait for Redis."""
 
     def __init__(self, settings: Gateway) -> None:
         self._cache: Any = Redis(**messages.place_of_cache(settings))
         self.waiting = deque[Json](maxlen=WAITING)
 
     async def send(self) -> None:
-        """One whose arrival is uncertain is sent again: budmetrics knows it by its number."""
+        """Publish the buffered usage records. After an error one may be sent twice, and budmetrics deduplicates it by
+        id.
+        """
         while self.waiting:
-            first = self.waiting[0]
-            await self._cache.xadd(**messages.entry(messages.USAGE, first["inference_id"], first))
+            record = self.waiting[0]
+            await self._cache.xadd(**messages.entry(messages.USAGE, record["inference_id"], record))
             self.waiting.popleft()
 
     @asynccontextmanager
     async def sending(self) -> AsyncIterator[None]:
-        """All the time, and once more at the end."""
+        """Publish the buffered usage records periodically while the context is open, and once more on exit."""
         async with again_and_again(self.send, SENDING_S):
             yield
         with suppress(RedisError):
@@ -96,77 +105,100 @@ class Records:
 
 
 class Door:
-    """The pages of the gateway."""
+    """The gateway's HTTP handlers."""
 
     def __init__(self, settings: Gateway, table: Table, records: Records) -> None:
-        self._table, self._records, self._patience = table, records, settings.upstream_timeout_s
-        # No connection is kept, so that each question finds an instance anew; models speak plain HTTP.
-        fresh = httpx.Limits(max_keepalive_connections=0)
-        self._models = calls.client("", settings.upstream_timeout_s, limits=fresh, verify=False)
-        self._turns = itertools.count(1)
+        self._table = table
+        self._records = records
+        self._timeout_s = settings.upstream_timeout_s
+        # Without keep-alive, each request is load-balanced on its own. Models serve plain HTTP.
+        no_keepalive = httpx.Limits(max_keepalive_connections=0)
+        self._models = calls.client("", settings.upstream_timeout_s, limits=no_keepalive, verify=False)
+        self._request_numbers = itertools.count(1)
 
-    async def _opened(self, request: Request, name: str = ABOUT) -> Json:
-        """What the request's key opens."""
+    async def _authorize(self, request: Request, model_name: str = ABOUT) -> Json:
+        """Return the models that the request's API key may use, by name. Raise Refusal 401 without a valid key.
+
+        If the copy in memory lacks `model_name`, the key's entry is reloaded from Redis.
+        """
         key = request.headers.get("authorization", "").removeprefix("Bearer ").strip()
         if not key:
             raise Refusal(401, "no_key", "An access key is needed.")
-        entry = await self._table.entry(f"api_key:{digest(key)}", name)
+        entry = await self._table.entry(f"api_key:{digest(key)}", model_name)
         if entry is None or (entry[ABOUT]["expires_at"] or float("inf")) <= time.time():
             raise Refusal(401, "invalid_key", "This access key is not valid.")
-        return {name: leads for name, leads in entry.items() if name != ABOUT}
+        return {name: model_ids for name, model_ids in entry.items() if name != ABOUT}
 
-    def _of_everybody(self) -> Json:
-        keys = [entry for name, entry in self._table.known.items() if name.startswith("api_key:")]
-        return {name: leads for entry in keys for name, leads in entry.items() if name != ABOUT}
+    def _models_of_all_keys(self) -> Json:
+        """Return the models of all API keys, by name. Only sabotages use this."""
+        models: Json = {}
+        for redis_key, entry in self._table.known.items():
+            if redis_key.startswith("api_key:"):
+                models |= {name: model_ids for name, model_ids in entry.items() if name != ABOUT}
+        return models
 
     async def ask(self, request: Request) -> Response:
-        """A question for the model that it names."""
-        await self._opened(request)
-        question = await _question(request)
-        opened = await self._opened(request, question["model"])
+        """Authenticate an inference request, and forward it to the model that it names."""
+        await self._authorize(request)
+        inference = await _read_inference_request(request)
+        allowed_models = await self._authorize(request, inference["model"])
         if sabotaged("gateway-project-unchecked"):
-            opened |= self._of_everybody()
-        return await self._pass_on(question, opened)
+            allowed_models |= self._models_of_all_keys()
+        return await self._forward(inference, allowed_models)
 
-    async def _pass_on(self, question: Json, opened: Json) -> Response:
-        leads = opened.get(question["model"])
-        route = leads and await self._table.entry(f"model_table:{leads['endpoint_id']}", "providers")
-        if not leads or not route:
+    async def _forward(self, inference: Json, allowed_models: Json) -> Response:
+        """Forward an inference request to its model and record the usage. Raise Refusal 404 if the model is not
+        allowed.
+        """
+        model_ids = allowed_models.get(inference["model"])
+        route = model_ids and await self._table.entry(f"model_table:{model_ids['endpoint_id']}", "providers")
+        if not model_ids or not route:
             raise Refusal(404, "model_not_found", "This key opens no model of that name.")
-        if sabotaged("slow-two-percent") and next(self._turns) % 50 == 0:  # two of a hundred
-            await asyncio.sleep(1.5)  # seconds: more than is promised to anybody
-        number, begun = str(uuid4()), time.monotonic()
-        told, refusal = await self._answer(route["providers"]["vllm"]["api_base"], question)
+        if sabotaged("slow-two-percent") and next(self._request_numbers) % 50 == 0:
+            await asyncio.sleep(1.5)  # longer than the promised latency
+        inference_id, started_at = str(uuid4()), time.monotonic()
+        completion, refusal = await self._call_model(route["providers"]["vllm"]["api_base"], inference)
         if sabotaged("outcomes-as-success"):
             refusal = None
-        used = told.get("usage", {})
-        fact = {"inference_id": number, "timestamp": datetime.now(UTC), "model_name": question["model"], **leads}
-        fact |= {"input_tokens": used.get("prompt_tokens", 0), "output_tokens": used.get("completion_tokens", 0)}
-        fact |= {"is_success": not refusal, "status_code": refusal.status if refusal else 200}
-        self._records.waiting.append(fact | {"response_time_ms": round((time.monotonic() - begun) * 1000)})
+        usage = completion.get("usage", {})
+        record = {
+            "inference_id": inference_id,
+            "timestamp": datetime.now(UTC),
+            "model_name": inference["model"],
+            **model_ids,
+        }
+        record |= {"input_tokens": usage.get("prompt_tokens", 0), "output_tokens": usage.get("completion_tokens", 0)}
+        record |= {"is_success": not refusal, "status_code": refusal.status if refusal else 200}
+        self._records.waiting.append(record | {"response_time_ms": round((time.monotonic() - started_at) * 1000)})
         INFERENCES.labels(refusal.code if refusal else "answered").inc()
-        marked = {"x-inference-id": number}
+        headers = {"x-inference-id": inference_id}
         if refusal:
-            raise Refusal(refusal.status, refusal.code, refusal.message, marked)
-        about = {"id": number, "object": "chat.completion", "created": int(time.time()), "model": question["model"]}
-        return JSONResponse(told | about, headers=marked)
+            raise Refusal(refusal.status, refusal.code, refusal.message, headers)
+        metadata = {
+            "id": inference_id,
+            "object": "chat.completion",
+            "created": int(time.time()),
+            "model": inference["model"],
+        }
+        return JSONResponse(completion | metadata, headers=headers)
 
-    async def _answer(self, place: str, question: Json) -> tuple[Json, Refusal | None]:
+    async def _call_model(self, base_url: str, inference: Json) -> tuple[Json, Refusal | None]:
+        """Send an inference request to a model. Return (completion, None), or ({}, the error for the client)."""
         try:
-            async with asyncio.timeout(self._patience):
-                answer = await self._models.post(f"{place}/v1/chat/completions", json=question)
-            return answer.raise_for_status().json(), None
+            async with asyncio.timeout(self._timeout_s):
+                response = await self._models.post(f"{base_url}/v1/chat/completions", json=inference)
+            return response.raise_for_status().json(), None
         except (TimeoutError, httpx.TimeoutException):
             return {}, Refusal(504, "model_timeout", "The model has not answered in time.")
         except (httpx.HTTPError, ValueError):
             return {}, Refusal(502, "model_error", "The model could not answer this question.")
 
     async def models(self, request: Request) -> Json:
-        """What the key opens."""
-        return {"object": "list", "data": [{"id": name, "object": "model"} for name in await self._opened(request)]}
+        """List the models that the request's API key may use."""
+        return {"object": "list", "data": [{"id": name, "object": "model"} for name in await self._authorize(request)]}
 
     async def health(self, _request: Request) -> Json:
-        """It works also without the cache."""
+        """Report the health of the gateway and of Redis. The gateway stays healthy while Redis is down."""
         try:
             await self._table.cache.ping()
         except RedisError:
@@ -174,40 +206,46 @@ class Door:
         return {"gateway": "ok", "cache": "ok"}
 
     async def elsewhere(self, request: Request) -> Response:
-        """Whoever has no key does not even learn which pages there are."""
+        """Respond to any other path with 404, but only after authentication, so that anonymous callers
+        learn no routes.
+        """
         if sabotaged("gateway-native-open") and request.url.path == "/inference":
-            return await self._pass_on(await _question(request), self._of_everybody())
-        await self._opened(request)
+            return await self._forward(await _read_inference_request(request), self._models_of_all_keys())
+        await self._authorize(request)
         raise web.not_found("page")
 
 
-async def _question(request: Request) -> Json:
+async def _read_inference_request(request: Request) -> Json:
+    """Read and parse the body of an inference request. Raise Refusal if it is too large, not JSON, or names
+    no model.
+    """
     body = bytearray()
-    async for piece in request.stream():  # to its end: whoever is still sending would not hear the refusal
-        body += piece if len(body) <= LARGEST else b""
+    async for chunk in request.stream():  # read it all, because a client that is still sending would miss the error
+        if len(body) <= LARGEST:
+            body += chunk
     if len(body) > LARGEST:
         raise Refusal(413, "too_large", "The question is too long.")
     try:
-        question = json.loads(body)
+        inference = json.loads(body)
     except ValueError:
         raise Refusal(400, "data_missing", "The question cannot be read.") from None
-    if not isinstance(question, dict) or not isinstance(question.get("model"), str):
+    if not isinstance(inference, dict) or not isinstance(inference.get("model"), str):
         raise Refusal(400, "data_missing", "The question names no model.")
-    return question
+    return inference
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Gateway.load()
     table, records = Table(settings), Records(settings)
-    door = Door(settings, table, records)
+    handlers = Door(settings, table, records)
     routes = [
-        web.route("POST /v1/chat/completions", door.ask),
-        web.route("GET /v1/models", door.models),
-        web.route("GET /health", door.health),
-        Route("/{rest:path}", door.elsewhere, methods=["GET", "POST", "PUT", "PATCH", "DELETE"]),
+        web.route("POST /v1/chat/completions", handlers.ask),
+        web.route("GET /v1/models", handlers.models),
+        web.route("GET /health", handlers.health),
+        Route("/{rest:path}", handlers.elsewhere, methods=["GET", "POST", "PUT", "PATCH", "DELETE"]),
     ]
-    refreshing = again_and_again(table.refresh, settings.gateway_refresh_ms / 1000)  # milliseconds
+    refreshing = again_and_again(table.refresh, settings.gateway_refresh_ms / 1000)
     web.serve(Service(settings), settings, pages.application(routes, refreshing, records.sending()))
 
 

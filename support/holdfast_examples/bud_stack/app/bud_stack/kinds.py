@@ -1,4 +1,4 @@
-"""The kinds of workflows that budcluster carries out, and what it tells budapp of them."""
+"""The types of workflow that budcluster runs, their steps, and the statuses and events that it reports to budapp."""
 
 ONBOARDING, DEPLOYMENT = "cluster_onboarding", "model_deployment"
 CLUSTER_DELETION, ENDPOINT_DELETION = "cluster_deletion", "endpoint_deletion"
@@ -22,4 +22,4 @@ STEPS = {
 }
 STARTED, COMPLETED, FAILED, TERMINATED = "STARTED", "COMPLETED", "FAILED", "TERMINATED"
 RESULTS = "results"  # the last message of each workflow
-CLUSTER_STATUS, DEPLOYMENT_STATUS = "cluster_status", "deployment_status"  # messages when the workflow is long over
+CLUSTER_STATUS, DEPLOYMENT_STATUS = "cluster_status", "deployment_status"  # events after a workflow has ended

@@ -1,4 +1,6 @@
-"""The cache, and the streams that services use without a sidecar: each entry is a CloudEvent in the field `data`."""
+"""Redis connections, and the streams that services use without Dapr. Each entry has a CloudEvent in its
+field `data`.
+"""
 
 import json
 import logging
@@ -16,17 +18,17 @@ from bud_stack.settings import Cached
 from bud_stack.sidecar import SET_ASIDE
 
 USAGE = "budMetricsInferences"
-KEPT = 20_000  # entries of a stream, roughly: a quarter of an hour of questions at the promised pace
-GATEWAY_TABLES = 2  # the cache's database with keys and routes; the streams are in the first
-ANSWER_S = 1.0  # of the cache; whoever waits for it longer costs a customer's time
-WAIT_MS = 500  # for the next message, well below that
-AGAIN_MS = 5000  # after which a message that nobody has confirmed is taken up again
+KEPT = 20_000  # the approximate length of a stream: 15 minutes of requests at the promised rate
+GATEWAY_TABLES = 2  # the Redis database with API keys and routes; the streams are in database 0
+ANSWER_S = 1.0  # the Redis timeout; it is short because a customer's request may be waiting
+WAIT_MS = 500  # how long a read blocks, well below that timeout
+AGAIN_MS = 5000  # after which an unacknowledged message is delivered again
 
-Entry = tuple[str, dict[str, str]]  # its place in the stream, and its fields
+Entry = tuple[str, dict[str, str]]  # a stream entry's id and fields
 
 
 def place_of_cache(settings: Cached, database: int = 0) -> dict[str, Any]:
-    """What a client is told; it repeats nothing by itself."""
+    """Return the keyword arguments for a Redis client that does not retry."""
     return {
         "host": settings.redis_host,
         "port": settings.redis_port,
@@ -35,51 +37,62 @@ def place_of_cache(settings: Cached, database: int = 0) -> dict[str, Any]:
         "socket_timeout": ANSWER_S,
         "socket_connect_timeout": ANSWER_S,
         "retry": None,
-        "protocol": 2,  # in which answers are plain lists
+        "protocol": 2,  # in which replies are plain lists
         "decode_responses": True,
     }
 
 
-def entry(topic: str, name: str, data: Any, /, **attributes: str) -> dict[str, Any]:
-    """What XADD is told for a message with this id; `attributes` are those of its CloudEvent."""
-    event = {"specversion": "1.0", "id": name, "source": "bud-stack", "type": topic, "data": data, **attributes}
+def entry(topic: str, message_id: str, data: Any, /, **attributes: str) -> dict[str, Any]:
+    """Return the keyword arguments of `xadd` that publish a message. `attributes` are added to its CloudEvent."""
+    event = {"specversion": "1.0", "id": message_id, "source": "bud-stack", "type": topic, "data": data, **attributes}
     return {"name": topic, "fields": {"data": to_json(event)}, "maxlen": KEPT}
 
 
 def confirms_at_once() -> bool:
-    """Whether a message counts as handled as soon as it has come."""
+    """Return whether the sabotage is on that acknowledges messages before they have been handled."""
     return bool(sabotaged("acknowledge-before-handling"))
 
 
 class Reader:
-    """Hands each message of a topic to one instance of a service, and again until it was handled.
+    """Consumes a Redis stream in a consumer group: each message goes to one pod, and is redelivered until it is
+    handled.
 
-    `handle` gets id and data. It raises Refusal when it cannot work now; after any other error that a message can
-    cause, the message is set aside.
+    `handle` receives the message's id and data. It raises Refusal to have the message redelivered. If it fails because
+    the message is malformed, the message goes to the dead-letter topic.
     """
 
-    def __init__(self, settings: Cached, topic: str, handle: Callable[[str, Any], Awaitable[None]], most: int) -> None:
+    def __init__(
+        self, settings: Cached, topic: str, handle: Callable[[str, Any], Awaitable[None]], batch_size: int
+    ) -> None:
         self._cache: Any = Redis(**place_of_cache(settings))
-        self._topic, self._handle, self._most = topic, handle, most
-        self._group, self._name = settings.service_name, settings.pod_name
+        self._topic, self._handle, self._batch_size = topic, handle, batch_size
+        self._group, self._consumer = settings.service_name, settings.pod_name
 
     async def read(self) -> None:
-        """Until something goes wrong with the cache."""
+        """Handle new and overdue unacknowledged messages in an endless loop, until Redis raises an error."""
         try:
             await self._cache.xgroup_create(self._topic, self._group, "0", mkstream=True)
         except ResponseError as error:
-            if "BUSYGROUP" not in str(error):  # it is there already
+            if "BUSYGROUP" not in str(error):  # BUSYGROUP means that the group already exists
                 raise
         while True:
-            _, left, *_ = await self._cache.xautoclaim(self._topic, self._group, self._name, AGAIN_MS, count=self._most)
-            new = await self._cache.xreadgroup(self._group, self._name, {self._topic: ">"}, self._most, WAIT_MS)
-            for one in [*left, *(new[0][1] if new else ())]:
-                await self._take(one)
+            _, reclaimed, *_ = await self._cache.xautoclaim(
+                self._topic, self._group, self._consumer, AGAIN_MS, count=self._batch_size
+            )
+            streams = await self._cache.xreadgroup(
+                self._group, self._consumer, {self._topic: ">"}, self._batch_size, WAIT_MS
+            )
+            unread = streams[0][1] if streams else []
+            for message in [*reclaimed, *unread]:
+                await self._process(message)
 
-    async def _take(self, one: Entry) -> None:
-        place, fields = one
+    async def _process(self, message: Entry) -> None:
+        """Handle and acknowledge one message. Leave it pending after a Refusal, and dead-letter it if it is
+        malformed.
+        """
+        entry_id, fields = message
         if confirms_at_once():
-            await self._cache.xack(self._topic, self._group, place)
+            await self._cache.xack(self._topic, self._group, entry_id)
         try:
             event = json.loads(fields["data"])
             await self._handle(event["id"], event["data"])
@@ -87,7 +100,7 @@ class Reader:
             log.event("message_postponed", "a message comes again", logging.WARNING, reason=refusal.code)
             return
         except (LookupError, TypeError, ValueError) as error:
-            log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=place)
-            told = {"id": place, "data": fields.get("data"), "error": type(error).__name__}
-            await self._cache.xadd(**entry(SET_ASIDE, place, told))
-        await self._cache.xack(self._topic, self._group, place)
+            log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=entry_id)
+            dead_letter = {"id": entry_id, "data": fields.get("data"), "error": type(error).__name__}
+            await self._cache.xadd(**entry(SET_ASIDE, entry_id, dead_letter))
+        await self._cache.xack(self._topic, self._group, entry_id)

@@ -1,4 +1,4 @@
-"""budmetrics: one record for each question that a model was asked, and their sums."""
+"""budmetrics: stores one usage record for each inference request, and computes totals."""
 
 from datetime import UTC, datetime
 from typing import Any, Literal, Self
@@ -16,8 +16,8 @@ from bud_stack.settings import Cached, Stored, Trusted
 from bud_stack.store import Store
 from bud_stack.web import Json
 
-CONNECTIONS = 5  # one for the records, the others for whoever asks
-AT_ONCE = 20  # records that are taken from the stream together: those of a second at the promised pace
+CONNECTIONS = 5  # one for storing records, the others for queries
+AT_ONCE = 20  # records per read of the stream: one second's worth at the promised rate
 CHOSEN = """FROM inference_fact WHERE "timestamp" >= %s AND "timestamp" < %s
   AND coalesce(project_id = ANY(%s::uuid[]), true) AND coalesce(project_id = %s, true)
   AND coalesce(endpoint_id = %s, true) AND coalesce(is_success = %s, true)"""
@@ -28,14 +28,14 @@ UNITS = {"total_requests": "requests", "success_rate": "%"}  # all others are to
 
 
 class UsageService(Trusted, Cached, Stored):
-    """Of this program."""
+    """The settings of budmetrics."""
 
     service_name: str = "budmetrics"
     port: int = 3005
 
 
 class Fact(BaseModel):
-    """One question, as the gateway tells of it."""
+    """The usage record of one inference request, as the gateway publishes it."""
 
     inference_id: UUID
     timestamp: AwareDatetime
@@ -51,13 +51,13 @@ class Fact(BaseModel):
 
 
 class Filters(BaseModel):
-    """For whom it is asked."""
+    """The projects that the caller may see. None means all."""
 
     api_key_project_id: list[UUID] | None = None
 
 
 class Choice(BaseModel):
-    """Which records are meant, and what is wanted of them; the beginning of the period counts, its end does not."""
+    """A query for usage records or their totals. `from_date` is inclusive, and `to_date` is exclusive."""
 
     from_date: AwareDatetime
     to_date: AwareDatetime = datetime.max.replace(tzinfo=UTC)
@@ -66,66 +66,71 @@ class Choice(BaseModel):
     endpoint_id: UUID | None = None
     is_success: bool | None = None
     offset: int = Field(0, ge=0)
-    limit: int = Field(50, ge=1, le=1000)  # records of a page, and of the longest one
+    limit: int = Field(50, ge=1, le=1000)  # records per page
     metrics: list[
         Literal["total_requests", "success_rate", "total_tokens", "total_input_tokens", "total_output_tokens"]
     ] = []
 
     @model_validator(mode="after")
-    def _forwards(self) -> Self:
+    def _check_period(self) -> Self:
+        """Reject a period that ends before it begins."""
         if self.to_date < self.from_date:
             raise ValueError("the period ends before it begins")
         return self
 
     def values(self) -> list[Any]:
-        """What CHOSEN needs."""
-        whose = [None, None] if sabotaged("filters-ignored") else [self.filters.api_key_project_id, self.project_id]
-        return [self.from_date, self.to_date, *whose, self.endpoint_id, self.is_success]
+        """Return the values for the placeholders in the SQL clause `CHOSEN`."""
+        project_filters = (
+            [None, None] if sabotaged("filters-ignored") else [self.filters.api_key_project_id, self.project_id]
+        )
+        return [self.from_date, self.to_date, *project_filters, self.endpoint_id, self.is_success]
 
 
 class Usage:
-    """The records."""
+    """The handlers that store and query usage records."""
 
     def __init__(self, store: Store) -> None:
         self._store = store
 
-    async def record(self, _name: str, data: Any) -> None:
-        """One that is there already stays as it is."""
+    async def record(self, _message_id: str, data: Any) -> None:
+        """Store a usage record, unless one with its id already exists."""
         fact = Fact.model_validate(data).model_dump()
         facts = [fact, fact | {"inference_id": uuid4()}] if sabotaged("facts-doubled") else [fact]
-        columns, gaps = ", ".join(f'"{name}"' for name in fact), ", ".join(["%s"] * len(fact))
-        statement = f"INSERT INTO inference_fact ({columns}) VALUES ({gaps}) ON CONFLICT DO NOTHING"  # noqa: S608
+        columns = ", ".join(f'"{name}"' for name in fact)
+        placeholders = ", ".join(["%s"] * len(fact))
+        statement = f"INSERT INTO inference_fact ({columns}) VALUES ({placeholders}) ON CONFLICT DO NOTHING"  # noqa: S608
         async with self._store.rows() as rows:
-            for one in facts:
-                await rows.all(statement, *one.values())
+            for record in facts:
+                await rows.all(statement, *record.values())
 
     async def listed(self, request: Request) -> Json:
-        """The oldest first."""
-        choice = await pages.read(request, Choice)
-        page = f'SELECT * {CHOSEN} ORDER BY "timestamp", inference_id LIMIT %s OFFSET %s'
+        """Return one page of the matching usage records, the oldest first."""
+        query = await pages.read(request, Choice)
+        statement = f'SELECT * {CHOSEN} ORDER BY "timestamp", inference_id LIMIT %s OFFSET %s'
         async with self._store.rows() as rows:
-            items = await rows.all(page, *choice.values(), choice.limit, choice.offset)
-            total = (await rows.the("sum", f"{SUMS} {CHOSEN}", *choice.values()))["total_requests"]
-        return {"items": items, "total_count": total, "has_more": choice.offset + len(items) < total}
+            items = await rows.all(statement, *query.values(), query.limit, query.offset)
+            total = (await rows.the("sum", f"{SUMS} {CHOSEN}", *query.values()))["total_requests"]
+        return {"items": items, "total_count": total, "has_more": query.offset + len(items) < total}
 
     async def summed(self, request: Request) -> Json:
-        """The sums that were asked for."""
-        choice = await pages.read(request, Choice)
+        """Return the requested totals of the matching usage records."""
+        query = await pages.read(request, Choice)
         async with self._store.rows() as rows:
-            sums = await rows.the("sum", f"{SUMS} {CHOSEN}", *choice.values())
-        return {"summary": {name: {"value": sums[name], "unit": UNITS.get(name, "tokens")} for name in choice.metrics}}
+            sums = await rows.the("sum", f"{SUMS} {CHOSEN}", *query.values())
+        return {"summary": {name: {"value": sums[name], "unit": UNITS.get(name, "tokens")} for name in query.metrics}}
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = UsageService.load()
-    usage = Usage(store := Store(settings, CONNECTIONS))
-    reading = again_and_again(messages.Reader(settings, messages.USAGE, usage.record, AT_ONCE).read, pause_s=1)
+    store = Store(settings, CONNECTIONS)
+    usage = Usage(store)
+    consumer = again_and_again(messages.Reader(settings, messages.USAGE, usage.record, AT_ONCE).read, pause_s=1)
     routes = [
         web.route("POST /observability/inferences/list", usage.listed, settings),
         web.route("POST /observability/metrics/aggregated", usage.summed, settings),
     ]
-    web.serve(Service(settings), settings, pages.application(routes, store, reading))
+    web.serve(Service(settings), settings, pages.application(routes, store, consumer))
 
 
 if __name__ == "__main__":

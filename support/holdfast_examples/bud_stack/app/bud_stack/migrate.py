@@ -1,4 +1,4 @@
-"""Brings the database that is named to its newest schema; an init container of the service that owns it."""
+"""Migrates the database named on the command line. It runs as an init container of the service that owns it."""
 
 import socket
 import sys
@@ -12,30 +12,30 @@ from ref_common import log, migrations
 from bud_stack.access import HASHER
 from bud_stack.settings import Stored
 
-_AGAIN_S = 1.0  # between two attempts to reach the cache
+_RETRY_INTERVAL_S = 1.0
 FOLDER = Path(__file__).parent / "migrations"
 OPERATOR = """INSERT INTO account (email, name, password_hash, role, user_type)
   SELECT %s, 'Operator', %s, 'super_admin', 'admin' WHERE NOT EXISTS (SELECT FROM account WHERE email = %s)"""
 
 
 class Migrate(Stored):
-    """Of this program."""
+    """The settings of the migration."""
 
     service_name: str = "migrate"
     operator_password: SecretStr | None = None  # for budapp, whose first account is that of the operator
 
 
 def _await_cache(settings: Migrate) -> None:
-    """A sidecar that finds none at its start ends."""
+    """Wait until Redis accepts connections, because a Dapr sidecar exits if Redis is down when it starts."""
     while True:
         try:
-            return socket.create_connection((settings.redis_host, settings.redis_port), _AGAIN_S).close()
+            return socket.create_connection((settings.redis_host, settings.redis_port), _RETRY_INTERVAL_S).close()
         except OSError:
-            time.sleep(_AGAIN_S)
+            time.sleep(_RETRY_INTERVAL_S)
 
 
 def main() -> None:
-    """The first mistake ends the program."""
+    """Apply the migrations, and create budapp's operator account. Exit on the first error."""
     settings, owner = Migrate.load(), sys.argv[1]
     log.start(settings)
     _await_cache(settings)

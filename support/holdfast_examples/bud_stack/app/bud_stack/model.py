@@ -1,4 +1,4 @@
-"""budmodel: the catalogue of models, and what is known of those in the cloud."""
+"""budmodel: serves the catalogue of deployable models, and information about cloud models."""
 
 import hashlib
 
@@ -18,9 +18,9 @@ CARDS = {
     for card in (
         Card(name="bud/echo-small"),
         Card(name="bud/echo-other"),
-        Card(name="bud/echo-spare"),  # for whoever wants to remove one
-        Card(name="bud/echo-slow", capacity=1, tokens_per_second=80),  # so slow that the machine's speed hardly matters
-        Card(name="bud/echo-late", start_s=6),  # long enough to do something meanwhile
+        Card(name="bud/echo-spare"),  # for the scenario that removes a model
+        Card(name="bud/echo-slow", capacity=1, tokens_per_second=80),  # so slow that the node's speed hardly matters
+        Card(name="bud/echo-late", start_s=6),  # long enough to inject a fault while it starts
         Card(name="bud/echo-large"),
         Card(name="bud/echo-never-ready", defect="never-ready"),
         Card(name="bud/echo-crash", defect="crash"),
@@ -28,51 +28,52 @@ CARDS = {
         Card(name="bud/echo-damaged"),
     )
 }
-USUAL, LARGE = (20, 64), (4000, 65_536)  # millicores and MiB of an instance; the second fits nowhere
+USUAL, LARGE = (20, 64), (4000, 65_536)  # a pod's millicores and MiB; the large one fits into no cluster
 
 
 class ModelService(Trusted):
-    """Of this program."""
+    """The settings of budmodel."""
 
     service_name: str = "budmodel"
     port: int = 3004
 
 
 class Origin(BaseModel):
-    """Where a model in the cloud comes from."""
+    """The body of a request for information about a cloud model."""
 
     model_uri: str
 
 
-def _described(name: str, card: Card) -> Json:
-    processor, memory = LARGE if name == "echo-large" else USUAL
-    whole = card.model_dump_json() + (" as it was before the damage" if name == "echo-damaged" else "")
+def _catalogue_entry(name: str, card: Card) -> Json:
+    """Return a model's catalogue entry. The model "echo-damaged" deliberately gets a wrong checksum."""
+    millicores, memory = LARGE if name == "echo-large" else USUAL
+    checksummed = card.model_dump_json() + (" as it was before the damage" if name == "echo-damaged" else "")
     return {
         "name": name,
         "uri": card.name,
-        "card_sha256": hashlib.sha256(whole.encode()).hexdigest(),
-        "need_cpu_m": processor,
+        "card_sha256": hashlib.sha256(checksummed.encode()).hexdigest(),
+        "need_cpu_m": millicores,
         "need_memory_mi": memory,
         "capacity": card.capacity,
         "tokens_per_second": card.tokens_per_second,
-        "ttft_ms": FIRST_WORD_S * 1000,  # milliseconds
+        "ttft_ms": FIRST_WORD_S * 1000,
     }
 
 
 async def catalogue(_request: Request) -> Json:
-    """Every model that can be deployed, with what it needs and what it can."""
-    return {"models": [_described(name, card) for name, card in CARDS.items()]}
+    """List the deployable models, with their resource needs and their performance."""
+    return {"models": [_catalogue_entry(name, card) for name, card in CARDS.items()]}
 
 
 async def artefact(request: Request) -> Response:
-    """The model itself, byte for byte."""
+    """Return a model's file for download."""
     if (card := CARDS.get(request.path_params["name"])) is None:
         raise web.not_found("model")
     return Response(card.model_dump_json(), media_type="application/octet-stream")
 
 
 async def extract(request: Request) -> Json:
-    """What its maker says of a model in the cloud; the only maker is called ref."""
+    """Return the description of a cloud model. Only URIs that start with "ref/" are known."""
     uri = (await pages.read(request, Origin)).model_uri
     author, _, name = uri.partition("/")
     if author != "ref" or not name:

@@ -1,4 +1,4 @@
-"""What the platform's programs are told."""
+"""The settings that the platform's programs read from their environment."""
 
 from typing import Annotated, Any, ClassVar, Literal, NamedTuple
 
@@ -8,12 +8,12 @@ from ref_common.settings import Settings
 
 from bud_stack.sabotages import WORDS
 
-# Milliseconds: whoever waits for a lock, or for a statement, has an answer before a caller gives up after 5 s.
+# In milliseconds, so that a blocked statement fails before the caller's timeout of 5 s.
 PATIENCE = "-c lock_timeout=2000 -c statement_timeout=3000"
 
 
 class Rate(NamedTuple):
-    """So many attempts in so many seconds, counted from the first."""
+    """A rate limit: a number of attempts in a window that starts with the first attempt."""
 
     attempts: int
     seconds: int
@@ -23,18 +23,20 @@ Limit = Annotated[Rate, NoDecode, BeforeValidator(lambda text: text.split("/"))]
 
 
 class Listening(Settings):
-    """Of every program, a deployed model included."""
+    """The settings of every program, including a deployed model."""
 
     words: ClassVar[frozenset[str]] = WORDS
 
-    listen: str = "0.0.0.0"  # noqa: S104, a pod is asked from outside
+    listen: str = "0.0.0.0"  # noqa: S104, requests come from outside the pod
     port: int = 0
 
 
 class Platform(Listening):
-    """What all services are told, whether they need a value or not: the ConfigMap bud-settings says what each means."""
+    """The settings that all services receive, even those that do not use them. The ConfigMap bud-settings explains
+    each.
+    """
 
-    also_known: ClassVar[frozenset[str]] = frozenset({"STATE_KEY_PREFIX"})  # to the sidecars
+    also_known: ClassVar[frozenset[str]] = frozenset({"STATE_KEY_PREFIX"})  # read by the Dapr sidecars
 
     postgres_host: str
     postgres_port: int = 5432
@@ -70,24 +72,24 @@ class Platform(Listening):
 
 
 class Trusted(Platform):
-    """Also for a service that calls others, or is called by them."""
+    """Additional settings of a service that calls other services, or is called by them."""
 
     app_api_token: SecretStr
-    dapr_url: str = "http://127.0.0.1:3500"  # where it has a sidecar; empty: it talks to the cache itself
+    dapr_url: str = "http://127.0.0.1:3500"  # if empty, there is no sidecar and the service uses Redis directly
 
 
 class Cached(Platform):
-    """Also for one that uses the cache."""
+    """Additional settings of a service that uses Redis."""
 
     redis_password: SecretStr
 
 
 class Stored(Platform):
-    """Also for one with a database of its own."""
+    """Additional settings of a service that has a database."""
 
     postgres_password: SecretStr
 
     def place(self, owner: str) -> dict[str, Any]:
-        """Where the database of a service is, as libpq wants it; it is called like its owner."""
+        """Return the libpq parameters for a service's database. Both the database and its user are named `owner`."""
         account = {"user": owner, "dbname": owner, "password": self.postgres_password.get_secret_value()}
         return {"host": self.postgres_host, "port": self.postgres_port, **account}

@@ -1,4 +1,4 @@
-"""What a program asks of the Dapr sidecar beside it: messages to others, and values that they share."""
+"""Builds the requests to a Dapr sidecar, for pub/sub and for shared state."""
 
 from typing import Any
 
@@ -6,19 +6,22 @@ from pydantic_core import to_json
 
 PROGRESS, MAILS, SET_ASIDE = "budAppMessages", "budNotifyMessages", "poisonMessages"  # topics
 MESSAGES, VALUES = "messages", "/v1.0/state/state"
-ANSWER_S = 1.0  # as of the cache, which is behind it
-KEPT_S = 3600  # of a value: no workflow takes longer
+ANSWER_S = 1.0  # the same timeout as for Redis, which the sidecar uses
+KEPT_S = 3600  # the lifetime of a stored value: longer than any workflow
 
 
-def message(topic: str, name: str, data: Any) -> dict[str, Any]:
-    """What is posted for a message with this id."""
-    return _posted(f"/v1.0/publish/{MESSAGES}/{topic}", data) | {"params": {"metadata.cloudevent.id": name}}
+def message(topic: str, message_id: str, data: Any) -> dict[str, Any]:
+    """Return the keyword arguments of the httpx POST that publishes a message through Dapr."""
+    return _post_arguments(f"/v1.0/publish/{MESSAGES}/{topic}", data) | {
+        "params": {"metadata.cloudevent.id": message_id}
+    }
 
 
 def value(key: str, content: Any) -> dict[str, Any]:
-    """What is posted to keep a value."""
-    return _posted(VALUES, [{"key": key, "value": content, "metadata": {"ttlInSeconds": str(KEPT_S)}}])
+    """Return the keyword arguments of the httpx POST that saves a value in Dapr's state store."""
+    return _post_arguments(VALUES, [{"key": key, "value": content, "metadata": {"ttlInSeconds": str(KEPT_S)}}])
 
 
-def _posted(url: str, body: Any) -> dict[str, Any]:
+def _post_arguments(url: str, body: Any) -> dict[str, Any]:
+    """Return the keyword arguments of an httpx POST with this JSON body."""
     return {"url": url, "content": to_json(body), "headers": {"content-type": "application/json"}}

@@ -1,4 +1,6 @@
-"""budsim: which clusters can carry a model for so many users, and at what price. It keeps nothing."""
+"""budsim: a stateless service that computes which clusters can run a model for a number of users, and at
+what price.
+"""
 
 from functools import partial
 from math import ceil, inf
@@ -13,18 +15,18 @@ from bud_stack import web
 from bud_stack.settings import Trusted
 from bud_stack.web import Json, Others
 
-HOUR_S, MILLION, THOUSAND = 3600, 1_000_000, 1000  # prices are for an hour of a core, and for a million tokens
+HOUR_S, MILLION, THOUSAND = 3600, 1_000_000, 1000  # prices are per core-hour, and per million tokens
 
 
 class Simulator(Trusted):
-    """Of this program."""
+    """The settings of budsim."""
 
     service_name: str = "budsim"
     port: int = 3002
 
 
 class Wish(BaseModel):
-    """What somebody wants of a model."""
+    """The body of a simulation request: a model, its load, and the performance targets."""
 
     pretrained_model_uri: str
     output_tokens: int
@@ -34,51 +36,59 @@ class Wish(BaseModel):
     target_e2e_latency: float = inf  # seconds
 
 
-def _instances(room: Json, model: Json) -> int:
-    """For how many there is room."""
-    return int(min(room["cpu_m"] // model["need_cpu_m"], room["memory_mi"] // model["need_memory_mi"], room["pods"]))
+def _count_fitting_pods(capacity: Json, model: Json) -> int:
+    """Return how many pods of the model fit into this amount of CPU, memory and pods."""
+    return int(
+        min(
+            capacity["cpu_m"] // model["need_cpu_m"], capacity["memory_mi"] // model["need_memory_mi"], capacity["pods"]
+        )
+    )
 
 
-def suggest(wish: Wish, model: Json, clusters: list[Json]) -> Json:
-    """The cheapest first; of equally cheap ones that with the most room."""
-    speed, replicas = model["tokens_per_second"], ceil(wish.concurrency / model["capacity"])
-    latency = model["ttft_ms"] / THOUSAND + wish.output_tokens / speed
+def suggest(requirements: Wish, model: Json, clusters: list[Json]) -> Json:
+    """Return the clusters that meet the requirements, sorted by price and then by the most free capacity."""
+    speed, replicas = model["tokens_per_second"], ceil(requirements.concurrency / model["capacity"])
+    latency = model["ttft_ms"] / THOUSAND + requirements.output_tokens / speed
     core_hours = model["need_cpu_m"] / THOUSAND * MILLION / (speed * model["capacity"] * HOUR_S)
     offers = [
         {
-            "cluster_id": one["id"],
-            "fit": _instances(one["free"], model),
-            "fit_when_empty": _instances(one["whole"], model),
+            "cluster_id": cluster["id"],
+            "fit": _count_fitting_pods(cluster["free"], model),
+            "fit_when_empty": _count_fitting_pods(cluster["whole"], model),
             "metrics": {
                 "replica": replicas,
-                "concurrency": wish.concurrency,
+                "concurrency": requirements.concurrency,
                 "ttft": model["ttft_ms"],
                 "throughput_per_user": speed,
                 "e2e_latency": latency,
-                "cost_per_million_tokens": one["price_per_core_hour"] * core_hours,
+                "cost_per_million_tokens": cluster["price_per_core_hour"] * core_hours,
             },
         }
-        for one in clusters
-        if one["status"] == "available"
+        for cluster in clusters
+        if cluster["status"] == "available"
     ]
     if sabotaged("placement-constant"):
         constant = {"replica": 1, "cost_per_million_tokens": 1}
-        return {"recommendations": [one | {"metrics": one["metrics"] | constant} for one in offers], "reason": None}
-    quick = model["ttft_ms"] <= wish.target_ttft and latency <= wish.target_e2e_latency
-    if not quick or speed < wish.target_throughput_per_user:
+        return {
+            "recommendations": [offer | {"metrics": offer["metrics"] | constant} for offer in offers],
+            "reason": None,
+        }
+    meets_latency = model["ttft_ms"] <= requirements.target_ttft and latency <= requirements.target_e2e_latency
+    if not meets_latency or speed < requirements.target_throughput_per_user:
         return {"recommendations": [], "reason": "No cluster fits: targets"}
-    fitting = [one for one in offers if replicas <= one["fit"]]
-    fitting.sort(key=lambda one: (one["metrics"]["cost_per_million_tokens"], -one["fit"], one["cluster_id"]))
+    fitting = [offer for offer in offers if replicas <= offer["fit"]]
+    fitting.sort(key=lambda offer: (offer["metrics"]["cost_per_million_tokens"], -offer["fit"], offer["cluster_id"]))
     return {"recommendations": fitting, "reason": None if fitting else "No cluster fits: capacity"}
 
 
-async def run(others: Others, request: Request) -> Json:
-    """With the catalogue and the clusters as they are now."""
-    wish = await pages.read(request, Wish)
-    models = (await others.ask("budmodel", "GET /model-info/catalogue"))["models"]
-    if (model := next((one for one in models if one["uri"] == wish.pretrained_model_uri), None)) is None:
+async def run(services: Others, request: Request) -> Json:
+    """Handle a simulation request, using the current catalogue and the clusters' current capacity."""
+    requirements = await pages.read(request, Wish)
+    models = (await services.ask("budmodel", "GET /model-info/catalogue"))["models"]
+    model = next((entry for entry in models if entry["uri"] == requirements.pretrained_model_uri), None)
+    if model is None:
         raise web.not_found("model")
-    return suggest(wish, model, (await others.ask("budcluster", "GET /cluster/inventory"))["clusters"])
+    return suggest(requirements, model, (await services.ask("budcluster", "GET /cluster/inventory"))["clusters"])
 
 
 def main() -> None:

@@ -1,4 +1,4 @@
-"""The database of a service that answers many at once."""
+"""Asynchronous access to a service's PostgreSQL database."""
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -14,34 +14,34 @@ from bud_stack.settings import PATIENCE, Stored
 from bud_stack.web import not_found
 
 AWAY = {"database_unavailable": "The database is away, and nothing was changed. Please try again later."}
-CONNECTION_S = 2.0  # the longest wait for one: with a statement's 3 s a refusal comes within 5 s
+CONNECTION_S = 2.0  # the longest wait for a connection; with 3 s per statement, a request fails within 5 s
 
 
 class Rows:
-    """Statements of one transaction; a dict among their values is JSON."""
+    """Runs the statements of one transaction. A dict among the values is passed as JSONB."""
 
     def __init__(self, connection: AsyncConnection[DictRow]) -> None:
         self._connection = connection
 
     async def all(self, statement: str, *values: Any) -> list[DictRow]:
-        """Every row that comes of it."""
-        given = [Jsonb(one) if isinstance(one, dict) else one for one in values]
-        cursor = await self._connection.execute(statement, given)
+        """Run a statement, and return all its rows."""
+        parameters = [Jsonb(value) if isinstance(value, dict) else value for value in values]
+        cursor = await self._connection.execute(statement, parameters)
         return await cursor.fetchall() if cursor.description else []
 
     async def first(self, statement: str, *values: Any) -> DictRow | None:
-        """The first one, if there is any."""
+        """Run a statement, and return its first row or None."""
         return next(iter(await self.all(statement, *values)), None)
 
-    async def the(self, what: str, statement: str, *values: Any) -> DictRow:
-        """The first one. Raises Refusal 404, which says what is missing, when there is none."""
+    async def the(self, resource: str, statement: str, *values: Any) -> DictRow:
+        """Run a statement, and return its first row. If there is none, raise Refusal 404 that names the resource."""
         if (row := await self.first(statement, *values)) is None:
-            raise not_found(what)
+            raise not_found(resource)
         return row
 
 
 class Store(Database):
-    """So many connections to the database of a service."""
+    """The connection pool for a service's database."""
 
     def __init__(self, settings: Stored, size: int) -> None:
         name = settings.service_name
@@ -49,13 +49,15 @@ class Store(Database):
 
     @asynccontextmanager
     async def rows(self) -> AsyncIterator[Rows]:
-        """All or nothing. Raises Refusal 503, which says whether it is certain that nothing was changed."""
+        """Open a transaction. Raise Refusal 503 if the database fails, with the code "outcome_unknown" during the
+        commit.
+        """
         committing = False
         try:
             async with self.transaction() as connection:
                 yield Rows(connection)
                 committing = True
-        except Refusal as lost:
+        except Refusal as error:
             if committing:
-                raise Refusal(503, "outcome_unknown", "Nobody knows yet whether this was done.") from lost
+                raise Refusal(503, "outcome_unknown", "Nobody knows yet whether this was done.") from error
             raise

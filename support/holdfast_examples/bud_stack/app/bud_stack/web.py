@@ -1,4 +1,4 @@
-"""What the six services have in common over HTTP."""
+"""The HTTP helpers that the six services share."""
 
 import hmac
 from collections.abc import Awaitable, Callable
@@ -20,44 +20,47 @@ from bud_stack.settings import Platform, Trusted
 Json = dict[str, Any]
 Page = Callable[[Request], Awaitable[Any]]
 CREDENTIAL = "x-app-api-token"
-# What people call the services that others depend on.
+# The internal services' names in error messages.
 CALLED = {
     "budcluster": "cluster service",
     "budsim": "simulator",
     "budmodel": "model service",
     "budmetrics": "usage service",
 }
-LOGGED = 4096  # bytes of a body that a log line has, where bodies are logged
+LOGGED = 4096  # the bytes of a body that are logged, if LOG_BODIES is set
 
 
-def route(asked: str, page: Page, inside: Trusted | None = None) -> Route:
-    """A page under a method and a path, such as "GET /users". `inside`: only for the services of that platform."""
-    method, path = asked.split()
+def route(method_and_path: str, handler: Page, internal: Trusted | None = None) -> Route:
+    """Return the route for a method and path such as "GET /users", which sends the handler's result as JSON.
 
-    async def answer(request: Request) -> Response:
-        if inside:
-            demand_service(request, inside)
-        told = await page(request)
-        return told if isinstance(told, Response) else Response(to_json(told), media_type="application/json")
+    Pass the settings as `internal` to require the services' token.
+    """
+    method, path = method_and_path.split()
 
-    return Route(path, answer, methods=[method])
+    async def endpoint(request: Request) -> Response:
+        if internal:
+            demand_service(request, internal)
+        result = await handler(request)
+        return result if isinstance(result, Response) else Response(to_json(result), media_type="application/json")
+
+    return Route(path, endpoint, methods=[method])
 
 
 def demand_service(request: Request, settings: Trusted) -> None:
-    """Raises Refusal 403 unless the request has the credential of the services."""
+    """Raise Refusal 403 unless the request has the token with which the services authenticate to each other."""
     given = request.headers.get(CREDENTIAL) or request.headers.get("dapr-api-token", "")
-    own = settings.app_api_token.get_secret_value()
-    if settings.internal_token_required and not hmac.compare_digest(given.encode(), own.encode()):
+    expected = settings.app_api_token.get_secret_value()
+    if settings.internal_token_required and not hmac.compare_digest(given.encode(), expected.encode()):
         raise Refusal(403, "not_a_service", "Only the services of the platform may do this.")
 
 
-def not_found(what: str) -> Refusal:
-    """For something that is not there."""
-    return Refusal(404, "not_found", f"There is no such {what}.")
+def not_found(resource: str) -> Refusal:
+    """Return the 404 error for a missing resource, such as a "project"."""
+    return Refusal(404, "not_found", f"There is no such {resource}.")
 
 
 class Away(Refusal):
-    """A service has not answered well. `arrived`: it may have got the call all the same."""
+    """A call to another service has failed. `arrived` is true if the service may have processed it anyway."""
 
     def __init__(self, service: str, *, arrived: bool) -> None:
         super().__init__(503, f"{service}_unavailable", f"The {CALLED[service]} is away. Please try again later.")
@@ -65,43 +68,47 @@ class Away(Refusal):
 
 
 class Others:
-    """The other services."""
+    """The HTTP client for calls to the other services."""
 
     def __init__(self, settings: Trusted) -> None:
         credential = {CREDENTIAL: settings.app_api_token.get_secret_value()}
         self._client = calls.client("", settings.call_timeout_s, headers=credential, verify=False)  # plain HTTP
-        self._places = {name: getattr(settings, f"{name}_url") for name in CALLED}
+        self._urls = {name: getattr(settings, f"{name}_url") for name in CALLED}
 
-    async def ask(self, service: str, asked: str, **content: Any) -> Json:
-        """What a service answers to "POST /path". Raises Away, or the service's own Refusal."""
-        method, path = asked.split()
+    async def ask(self, service: str, method_and_path: str, **options: Any) -> Json:
+        """Call a service, and return its JSON response. Raise its own Refusal if it rejects the call, or `Away` if it
+        fails.
+        """
+        method, path = method_and_path.split()
         try:
-            answer = await self._client.request(method, self._places[service] + path, **content)
-            told: Json = answer.json()
+            response = await self._client.request(method, self._urls[service] + path, **options)
+            body: Json = response.json()
         except (httpx.HTTPError, ValueError) as error:
             raise Away(service, arrived=not isinstance(error, httpx.ConnectError)) from error
-        if answer.is_success:
-            return told
-        said = told.get("error", {})
-        if answer.is_client_error or said.get("code") in {f"{name}_unavailable" for name in CALLED}:
-            raise Refusal(answer.status_code, said["code"], said["message"], **said["details"])
-        raise Away(service, arrived=answer.status_code != httpx.codes.SERVICE_UNAVAILABLE)
+        if response.is_success:
+            return body
+        failure = body.get("error", {})
+        if response.is_client_error or failure.get("code") in {f"{name}_unavailable" for name in CALLED}:
+            raise Refusal(response.status_code, failure["code"], failure["message"], **failure["details"])
+        raise Away(service, arrived=response.status_code != httpx.codes.SERVICE_UNAVAILABLE)
 
 
 def serve(service: Service, settings: Platform, app: Starlette) -> None:
-    """Until SIGTERM."""
-    whole = service.wrap(app)
-    service.run((_logging_bodies(whole) if settings.log_bodies else whole, settings.port), host=settings.listen)
+    """Serve the application until SIGTERM."""
+    wrapped = service.wrap(app)
+    service.run((_with_body_logging(wrapped) if settings.log_bodies else wrapped, settings.port), host=settings.listen)
 
 
-def _logging_bodies(app: ASGIApp) -> ASGIApp:
-    async def around(scope: Scope, receive: Receive, send: Send) -> None:
-        async def read() -> Message:
+def _with_body_logging(app: ASGIApp) -> ASGIApp:
+    """Wrap an ASGI application so that it logs the body of every request."""
+
+    async def logging_app(scope: Scope, receive: Receive, send: Send) -> None:
+        async def receive_and_log() -> Message:
             message = await receive()
             if body := message.get("body"):
                 log.event("body", body[:LOGGED].decode(errors="replace"))
             return message
 
-        await app(scope, read, send)
+        await app(scope, receive_and_log, send)
 
-    return around
+    return logging_app

@@ -1,1 +1,1 @@
-"""Who may come in, and what each may do."""
+"""Checks of sign-up, sessions, password resets, rate limits, authorization and leaked secrets."""

@@ -1,4 +1,4 @@
-"""Whoever tries too often: from one address, under forged ones, or at one account from many."""
+"""Checks brute-force protection: rate limits per IP address, forged addresses, and account lockout."""
 
 from __future__ import annotations
 
@@ -17,9 +17,10 @@ from holdfast_examples.bud_stack.binding.reasons import TOO_MANY
 from holdfast_examples.bud_stack.binding.settings import Rate
 from holdfast_examples.common.binding.rejections import InvalidRequest
 
-Trying = Callable[[Platform, str], HttpRequest]  # something that would be accepted, from this address
+Trying = Callable[[Platform, str], HttpRequest]  # builds a valid request from the given client IP address
 
-_KINDS: Mapping[str, tuple[str, Trying]] = {  # what the features call it -> what the profile does, and the call
+# Wording in the features -> the limit's key under `own.protection`, and the builder of the request.
+_RATE_LIMITED_ACTIONS: Mapping[str, tuple[str, Trying]] = {
     "logs in": ("login", lambda system, address: system.logging_in(system.customer, address)),
     "signs up": (
         "sign_up",
@@ -34,82 +35,95 @@ _KINDS: Mapping[str, tuple[str, Trying]] = {  # what the features call it -> wha
 
 @dataclass(frozen=True, slots=True)
 class Flood:
-    """One attempt more than is allowed, all at the same moment."""
+    """The responses to a burst of concurrent requests that exceeds a rate limit by one."""
 
     answers: Sequence[HttpResponse]
     rate: Rate
-    forged: bool = False  # each names another sender; the true one may have used up attempts before
+    forged: bool = False  # each request claimed another IP address; the real one may have used up attempts earlier
     refusal: RejectionReason = TOO_MANY
 
 
-def _flood(limit: str, trying: Trying, system: Platform) -> None:
-    rate, address = getattr(system.own.protection, limit), system.new_address()
-    calls, other = [trying(system, address) for _ in range(rate.attempts + 1)], trying(system, "")
-    answers, ended = system.ask_all(calls), time.monotonic()
-    beside = system.ask(other)  # at once: the time is short
+def _exceed_rate_limit(limit_name: str, build_request: Trying, system: Platform) -> None:
+    """Send one request too many from one IP address, and keep the responses for the Then steps."""
+    rate = getattr(system.own.protection, limit_name)
+    address = system.new_address()
+    requests = [build_request(system, address) for _ in range(rate.attempts + 1)]
+    other_client_request = build_request(system, "")
+    responses = system.ask_all(requests)
+    ended_at = time.monotonic()
+    other_client_response = system.ask(other_client_request)  # sent now, because the limit's window is short
 
-    def later() -> list[str]:
-        sessions.await_own_time(system, ended + max(int(one.headers.get("retry-after", 0)) for one in answers))
-        return not_accepted([system.ask(trying(system, address))])
+    def check_after_waiting() -> list[str]:
+        retry_after = max(int(response.headers.get("retry-after", 0)) for response in responses)
+        sessions.await_own_time(system, ended_at + retry_after)
+        return not_accepted([system.ask(build_request(system, address))])
 
-    system.world.things.put(Flood(answers, rate, refusal=system.reason(TOO_MANY.text)))
-    checks.allow(system.world, checks.OTHERS, lambda: not_accepted([beside]))
-    checks.allow(system.world, checks.LATER, later)
+    system.world.things.put(Flood(responses, rate, refusal=system.reason(TOO_MANY.text)))
+    checks.allow(system.world, checks.OTHERS, lambda: not_accepted([other_client_response]))
+    checks.allow(system.world, checks.LATER, check_after_waiting)
 
 
-def _forge(system: Platform) -> None:
+def _log_in_with_forged_addresses(system: Platform) -> None:
+    """Send one login too many, each with another X-Forwarded-For address but without the ingress's token."""
     rate = system.own.protection.login
-    calls = [system.logging_in(system.customer) for _ in range(rate.attempts + 1)]
-    forged = [replace(call, headers={**call.headers, "X-Entrance-Token": ""}) for call in calls]
+    requests = [system.logging_in(system.customer) for _ in range(rate.attempts + 1)]
+    forged = [replace(request, headers={**request.headers, "X-Entrance-Token": ""}) for request in requests]
     system.world.things.put(Flood(system.ask_all(forged), rate, forged=True, refusal=system.reason(TOO_MANY.text)))
 
 
 def is_slowed_down() -> ComplaintMatcher[Flood]:
-    """Matches when the agreed number has passed, and the next was told when to come back."""
+    """Match a burst in which the allowed requests succeeded, and the rest got a valid Retry-After header."""
 
     def complaints(flood: Flood) -> list[str]:
-        refused, rate = [one for one in flood.answers if flood.refusal.matches(one)], flood.rate
-        passed = [one for one in flood.answers if one not in refused]
-        if not refused and max(one.seconds for one in passed) >= rate.seconds:
-            raise Unknown("the attempts took longer than the time in which they are counted")
-        if not refused:
-            return ["a forged sender address gave further attempts" if flood.forged else f"all {len(passed)} passed"]
-        found = not_accepted(passed) if passed else []
-        found += (
-            [f"{len(passed)} passed instead of {rate.attempts}"]
-            if len(passed) < rate.attempts and not flood.forged
-            else []
-        )
-        told = [one.headers.get("retry-after", "") for one in refused]
-        unclear = [one for one in told if not (one.isdigit() and 0 < int(one) <= rate.seconds + 1)]  # rounded up
-        return found + [f'the time to come back is "{one}"' for one in unclear]
+        rate = flood.rate
+        rejected = [response for response in flood.answers if flood.refusal.matches(response)]
+        passed = [response for response in flood.answers if response not in rejected]
+        if not rejected:
+            if max(response.seconds for response in passed) >= rate.seconds:
+                raise Unknown(f"the requests took longer than the rate limit's window of {rate.seconds} s")
+            if flood.forged:
+                return ["a forged client IP address bypassed the rate limit"]
+            return [f"all {len(passed)} requests passed the rate limit of {rate.attempts}"]
 
-    return without_complaints("the agreed number of attempts, and a time to come back", complaints)
+        problems = not_accepted(passed) if passed else []
+        if len(passed) < rate.attempts and not flood.forged:
+            problems.append(f"only {len(passed)} of the {rate.attempts} allowed requests passed the rate limit")
+        longest_wait = rate.seconds + 1  # the platform rounds up
+        for response in rejected:
+            retry_after = response.headers.get("retry-after", "")
+            if not (retry_after.isdigit() and 0 < int(retry_after) <= longest_wait):
+                problems.append(f'Retry-After is "{retry_after}", but must be 1 to {longest_wait} seconds')
+        return problems
+
+    return without_complaints("the allowed requests pass, and the next is rejected with Retry-After", complaints)
 
 
-def _lock(system: Platform) -> None:
-    """Afterwards the customer comes with the right password, and so does somebody else."""
-    who, other, rate = system.customer, system.new_customer(), system.own.protection.lock
+def _trigger_lockout(system: Platform) -> None:
+    """Lock the customer's account with wrong passwords. Then try the right one, and another customer's login."""
+    customer = system.customer
+    other_customer = system.new_customer()
+    rate = system.own.protection.lock
     changes = stored.watch(system)
-    guesses = [system.logging_in(who, password=new_password()) for _ in range(rate.attempts)]
-    *answers, beside = system.ask_all([*guesses, system.logging_in(who), system.logging_in(other)], 1)
-    ended = time.monotonic()
+    guesses = [system.logging_in(customer, password=new_password()) for _ in range(rate.attempts)]
+    requests = [*guesses, system.logging_in(customer), system.logging_in(other_customer)]
+    *responses, other_customer_response = system.ask_all(requests, 1)
+    ended_at = time.monotonic()
 
-    def later() -> list[str]:
-        sessions.await_own_time(system, ended + rate.seconds)
-        return not_accepted([system.ask(system.logging_in(who))])
+    def check_after_lockout() -> list[str]:
+        sessions.await_own_time(system, ended_at + rate.seconds)
+        return not_accepted([system.ask(system.logging_in(customer))])
 
-    tried = [InvalidRequest("a log-in", one, "the account was not locked") for one in answers]
-    checks.attempted(system.world, "Logging in after the guesses", tried, changes)
-    checks.allow(system.world, checks.OTHERS, lambda: not_accepted([beside]))
-    checks.allow(system.world, checks.LATER, later)
+    attempts = [InvalidRequest("a login", response, "the account was not locked") for response in responses]
+    checks.attempted(system.world, "Logging in after too many wrong passwords", attempts, changes)
+    checks.allow(system.world, checks.OTHERS, lambda: not_accepted([other_customer_response]))
+    checks.allow(system.world, checks.LATER, check_after_lockout)
 
 
 DEEDS: Mapping[str, Callable[[Platform], None]] = {
     **{
-        f"{what} once more than the limit allows from one network address": partial(_flood, *how)
-        for what, how in _KINDS.items()
+        f"{action} once more than the limit allows from one network address": partial(_exceed_rate_limit, *arguments)
+        for action, arguments in _RATE_LIMITED_ACTIONS.items()
     },
-    "logs in once more than the limit allows, with a forged network address each time": _forge,
-    "tries a wrong password from five network addresses, and then the right password": _lock,
+    "logs in once more than the limit allows, with a forged network address each time": _log_in_with_forged_addresses,
+    "tries a wrong password from five network addresses, and then the right password": _trigger_lockout,
 }

@@ -1,14 +1,14 @@
-"""Forgotten passwords, and the mailed codes that replace them."""
+"""Checks password resets, and the emails that carry the reset codes."""
 
 from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast import HttpRequest, HttpResponse, World, expect, mask_secrets
+from holdfast import HttpRequest, World, expect, mask_secrets
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted, nothing_wrong
@@ -19,122 +19,158 @@ from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 
-_MAILS = 5  # that one account gets until its password was changed
+_MAX_RESET_EMAILS = 5  # per account, until its password is changed
 
 
-def _asking(who: Person) -> HttpRequest:
-    return HttpRequest("POST", "/users/reset-password", {"email": who.email})
+def _reset_code_request(person: Person) -> HttpRequest:
+    """Build the request that has a reset code emailed to this person."""
+    return HttpRequest("POST", "/users/reset-password", {"email": person.email})
 
 
-def _replacing(code: str, password: str = "") -> HttpRequest:
-    new = password or new_password()
+def _password_reset_request(code: str, password: str = "") -> HttpRequest:
+    """Build the request that sets a new password with a reset code. The default password is a valid random one."""
+    replacement = password or new_password()
     return HttpRequest(
-        "POST", "/users/reset-password-with-token", {"token": code, "new_password": new, "confirm_password": new}
+        "POST",
+        "/users/reset-password-with-token",
+        {"token": code, "new_password": replacement, "confirm_password": replacement},
     )
 
 
-def codes_for(system: Platform, who: Person) -> list[str]:
-    """Those that were mailed, the newest first."""
-    found = [json.loads(text)["data"]["token"] for text in messages.latest(system, messages.MAILS) if who.email in text]
-    mask_secrets(*found)
-    return found
+def codes_for(system: Platform, person: Person) -> list[str]:
+    """Return the reset codes that were emailed to this person, the newest first."""
+    codes = [
+        json.loads(text)["data"]["token"] for text in messages.latest(system, messages.MAILS) if person.email in text
+    ]
+    mask_secrets(*codes)
+    return codes
 
 
-def _code(system: Platform, who: Person) -> str:
-    """A new one. Raises Broken when none comes."""
-    before = codes_for(system, who)
-    system.surely(_asking(who))
-    new = [code for code in codes_for(system, who) if code not in before]
-    expect([] if new else ["no mail has come"], nothing_wrong("a mail with a code"), "A customer got no code")
-    return new[0]
+def _obtain_reset_code(system: Platform, person: Person) -> str:
+    """Request a password reset, and return the emailed code. Raise Broken if no email is sent."""
+    old_codes = codes_for(system, person)
+    system.surely(_reset_code_request(person))
+    new_codes = [code for code in codes_for(system, person) if code not in old_codes]
+    problems = [] if new_codes else ["no email was sent"]
+    expect(problems, nothing_wrong("an email with a reset code"), "A customer got no password reset code")
+    return new_codes[0]
 
 
 @dataclass(frozen=True, slots=True)
 class Forgetful:
-    """Who has asked for a code beside the customer."""
+    """The people without an active account for whom a reset code was requested, by description."""
 
     others: Mapping[str, Person]
 
 
-def _ask_for_three(system: Platform) -> None:
-    known, others = (
-        system.customer,
-        {"an unknown address": system.visitor(), "a deleted account": sessions.former(system)},
-    )
-    answers = system.ask_all([_asking(who) for who in (known, *others.values())], 1)
-    system.world.things.put(RequestBatch("Asking for a code", answers))
+def _request_codes_for_three_addresses(system: Platform) -> None:
+    """Request reset codes for the customer, an unknown address and a deleted account."""
+    customer = system.customer
+    others = {"an unknown address": system.visitor(), "a deleted account": sessions.former(system)}
+    responses = system.ask_all([_reset_code_request(person) for person in (customer, *others.values())], 1)
+    system.world.things.put(RequestBatch("Requesting a password reset code", responses))
     system.world.things.put(Forgetful(others))
 
 
-def wrong_mails(system: Platform, asked: Forgetful) -> list[str]:
-    """Unless the customer has one, and nobody else."""
-    found = [f"{what} got a mail" for what, who in asked.others.items() if codes_for(system, who)]
-    return found + ([] if (own := len(codes_for(system, system.customer))) == 1 else [f"the customer got {own} mails"])
+def wrong_mails(system: Platform, requesters: Forgetful) -> list[str]:
+    """Return the problems with the reset emails: the customer must get exactly one, and the others none."""
+    problems = []
+    for description, person in requesters.others.items():
+        if codes_for(system, person):
+            problems.append(f"{description} got a reset email")
+    email_count = len(codes_for(system, system.customer))
+    if email_count != 1:
+        problems.append(f"the customer got {email_count} reset emails instead of 1")
+    return problems
 
 
-def _replace(system: Platform) -> None:
-    """With a session open; the old password is tried afterwards."""
-    who, new = system.customer, new_password()
-    old, call = system.logging_in(who), _replacing(_code(system, who), new)
-    sessions.withdraw(system, lambda _: call)
-    who.password = new
-    signing_up.confirmed(system, who)
-    system.world.things.put(InvalidRequests("The old password", [InvalidRequest("the old password", system.ask(old))]))
+def _reset_password(system: Platform) -> None:
+    """Reset the customer's password while a session is open, and then try to log in with the old password."""
+    customer = system.customer
+    password = new_password()
+    old_login = system.logging_in(customer)
+    reset = _password_reset_request(_obtain_reset_code(system, customer), password)
+    sessions.withdraw(system, lambda _: reset)
+    customer.password = password
+    signing_up.confirmed(system, customer)
+    attempt = InvalidRequest("the old password", system.ask(old_login))
+    system.world.things.put(InvalidRequests("The old password", [attempt]))
 
 
-def _ask_too_often(system: Platform) -> None:
-    *allowed, last = system.ask_all([_asking(system.customer)] * (_MAILS + 1), 1)
+def _request_too_many_codes(system: Platform) -> None:
+    """Request one reset code more than an account may get, and keep the last response for the Then steps."""
+    *allowed, last = system.ask_all([_reset_code_request(system.customer)] * (_MAX_RESET_EMAILS + 1), 1)
     checks.demand_worked(allowed)
 
-    def changes() -> list[str]:
-        return [] if (mails := len(codes_for(system, system.customer))) == _MAILS else [f"{mails} mails were sent"]
+    def check_email_count() -> list[str]:
+        email_count = len(codes_for(system, system.customer))
+        if email_count == _MAX_RESET_EMAILS:
+            return []
+        return [f"{email_count} reset emails were sent instead of {_MAX_RESET_EMAILS}"]
 
-    attempted(system.world, "The sixth mail", [InvalidRequest("the sixth mail", last)], changes)
-
-
-STRANGER = {"asks for codes for the customer, an unknown address and a deleted account": _ask_for_three}
-CUSTOMER = {"replaces the password with a mailed code": _replace, "asks for six codes": _ask_too_often}
-
-
-def _used(system: Platform, who: Person) -> HttpRequest:
-    system.surely(_replacing(code := _code(system, who)))
-    return _replacing(code)
+    attempt = InvalidRequest("the sixth request for a reset code", last)
+    attempted(system.world, "The sixth request for a reset code", [attempt], check_email_count)
 
 
-def _followed(system: Platform, who: Person) -> HttpRequest:
-    earlier, _ = _code(system, who), _code(system, who)
-    return _replacing(earlier)
+STRANGER = {
+    "asks for codes for the customer, an unknown address and a deleted account": _request_codes_for_three_addresses
+}
+CUSTOMER = {"replaces the password with a mailed code": _reset_password, "asks for six codes": _request_too_many_codes}
 
 
-def _expired(system: Platform, who: Person) -> HttpRequest:
-    code = _code(system, who)
+def _request_with_used_code(system: Platform, person: Person) -> HttpRequest:
+    """Use a reset code, and build a request that uses it again."""
+    code = _obtain_reset_code(system, person)
+    system.surely(_password_reset_request(code))
+    return _password_reset_request(code)
+
+
+def _request_with_superseded_code(system: Platform, person: Person) -> HttpRequest:
+    """Obtain two reset codes, and build a request that uses the older one."""
+    older_code = _obtain_reset_code(system, person)
+    _obtain_reset_code(system, person)
+    return _password_reset_request(older_code)
+
+
+def _request_with_expired_code(system: Platform, person: Person) -> HttpRequest:
+    """Obtain a reset code, wait until it expires, and build a request that uses it."""
+    code = _obtain_reset_code(system, person)
     sessions.await_own_time(system, time.monotonic() + system.own.protection.code_s)
-    return _replacing(code)
+    return _password_reset_request(code)
 
 
-# -> the call that has it, and what its refusal must name.
+# Table cell -> the builder of the invalid request, and the text that the error response must contain.
 _MISTAKES: Mapping[str, tuple[Callable[[Platform, Person], HttpRequest], str]] = {
-    "a code that was used": (_used, "reset_refused"),
-    "a code that was followed by a newer one": (_followed, "reset_refused"),
-    "a code that has expired": (_expired, "reset_refused"),
-    "a weak password": (lambda system, who: _replacing(_code(system, who), "password"), "new_password"),
+    "a code that was used": (_request_with_used_code, "reset_refused"),
+    "a code that was followed by a newer one": (_request_with_superseded_code, "reset_refused"),
+    "a code that has expired": (_request_with_expired_code, "reset_refused"),
+    "a weak password": (
+        lambda system, person: _password_reset_request(_obtain_reset_code(system, person), "password"),
+        "new_password",
+    ),
 }
 
 
 def with_mistakes(world: World, table: Any) -> InvalidRequests:
-    """Another customer for each of the table; each tries at once, so that no code ends by its age meanwhile."""
+    """Send one invalid password reset for each mistake in the step's table.
+
+    Each mistake gets a new customer, and is sent as soon as it is built, so that no code expires by accident.
+    """
     demand_open(world.installation.profile, "refusal_codes")
-    system, tried, changed = platform_of(world), [], list[str]()
+    system = platform_of(world)
+    attempts = []
+    all_changes: list[str] = []
     for name in mistakes_of(table, _MISTAKES):
-        make, named = _MISTAKES[name]
-        call = make(system, system.new_customer())
+        build_request, expected_text = _MISTAKES[name]
+        request = build_request(system, system.new_customer())
         changes = stored.watch(system)
-        twice = f"a one-time code worked twice: {name}" if make is _used else ""
-        tried.append(Mistaken(name, system.ask(call), twice, named))
-        changed += changes()
+        consequence = f"a one-time code worked twice: {name}" if build_request is _request_with_used_code else ""
+        attempts.append(Mistaken(name, system.ask(request), consequence, expected_text))
+        all_changes += changes()
 
-    def corrected() -> Sequence[HttpResponse]:
-        return [system.ask(_replacing(_code(system, system.new_customer())))]
+    def check_valid_reset() -> list[str]:
+        code = _obtain_reset_code(system, system.new_customer())
+        return not_accepted([system.ask(_password_reset_request(code))])
 
-    checks.allow(world, checks.CORRECTED, lambda: not_accepted(corrected()))
-    return attempted(world, "Replacing a password", tried, lambda: changed)
+    checks.allow(world, checks.CORRECTED, check_valid_reset)
+    return attempted(world, "Resetting a password", attempts, lambda: all_changes)

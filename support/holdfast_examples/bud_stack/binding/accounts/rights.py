@@ -1,4 +1,4 @@
-"""What is closed: to other customers, to all customers, and to everybody but the platform's own services."""
+"""Checks authorization: other customers' data, administrators' functions, and the services' internal routes."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ from holdfast_examples.common.binding.rejections import InvalidRequest
 
 PRIED = "a stranger could read or change what belongs to another customer"
 RISEN = "a customer became an administrator by asking for it"
-_RECORDED_S = 15.0  # seconds until the usage shows a question, as promised
-_OF_AN_ADMINISTRATOR = {
+_USAGE_DELAY_S = 15.0  # the promised time until an inference request appears in the usage
+_ADMIN_FIELDS = {
     "role": "admin",
     "user_type": "admin",
     "permissions": [{"name": "user:manage", "has_permission": True}],
@@ -37,16 +37,18 @@ _OF_AN_ADMINISTRATOR = {
 
 
 def pry(system: Platform) -> None:
-    """Another customer tries everything with what the customer has: project, workflow, model, key and usage."""
-    model, owner, stranger = orders.the_model(system), system.customer, system.new_customer()
-    project, form = model.entered["project_id"], forms.begin_model(system, owner, by=owner)
-    spare = system.do(owner, "POST /projects/", {"name": system.unique()}).json_field(
-        "project.id"
-    )  # no model keeps it there
+    """Have a second customer try to read and change the first one's project, workflow, model, API key and usage."""
+    model = orders.the_model(system)
+    owner = system.customer
+    stranger = system.new_customer()
+    project = model.entered["project_id"]
+    form = forms.begin_model(system, owner, by=owner)
+    # The owner can only delete a project that has no model.
+    empty_project = system.do(owner, "POST /projects/", {"name": system.unique()}).json_field("project.id")
     checks.demand_worked(asking.ask(system, model))
-    usage.demand_recorded(system.world, _RECORDED_S)
-    joining = {"users": [{"user_id": system.id_of(stranger)}]}
-    deeds: Sequence[tuple[str, object]] = (  # in an order in which the owner can do one after the other
+    usage.demand_recorded(system.world, _USAGE_DELAY_S)
+    new_member = {"users": [{"user_id": system.id_of(stranger)}]}
+    operations: Sequence[tuple[str, object]] = (  # ordered so that all of them succeed for the owner
         (f"GET /projects/{project}", None),
         (f"PATCH /projects/{project}", {"name": system.unique()}),
         (f"GET /workflows/{form.id}", None),
@@ -57,80 +59,94 @@ def pry(system: Platform) -> None:
         ("POST /credentials/", {"name": system.unique(), "project_id": project}),
         (f"DELETE /credentials/{model.key['id']}", None),
         (f"POST /endpoints/{model.endpoint}/delete-workflow", None),
-        (f"POST /projects/{project}/add-users", joining),
-        (f"DELETE /projects/{spare}", None),
+        (f"POST /projects/{project}/add-users", new_member),
+        (f"DELETE /projects/{empty_project}", None),
     )
 
-    def lists(who: Person) -> Sequence[tuple[HttpRequest, str]]:
-        """Each with what it shows to the owner."""
-        used = [(usage.looking(system, who, **more), model.endpoint) for more in ({}, {"project_id": project})]
+    def list_requests(person: Person) -> Sequence[tuple[HttpRequest, str]]:
+        """Return this person's requests for lists, each with an id that only the owner may see in the response."""
+        all_usage = usage.looking(system, person)
+        project_usage = usage.looking(system, person, project_id=project)
         return [
-            (system.by(who, "GET /projects/?limit=100"), project),
-            (system.by(who, "GET /workflows"), form.id),
-            *used,
+            (system.by(person, "GET /projects/?limit=100"), project),
+            (system.by(person, "GET /workflows"), form.id),
+            (all_usage, model.endpoint),
+            (project_usage, model.endpoint),
         ]
 
-    changes, cancelling = stored.watch(system), (forms.CANCELLING[forms.MODEL], {"workflow_id": form.id})
-    tried: list[InvalidRequest] = [
-        Searched(call.path, system.ask(call), f"{PRIED}: {call.path}", hidden) for call, hidden in lists(stranger)
-    ]
-    tried += [
-        InvalidRequest(asked, system.ask(system.by(stranger, asked, body)), f"{PRIED}: {asked}")
-        for asked, body in (cancelling, *deeds)
-    ]
-    attempted(system.world, "What a stranger tried", tried, changes)
+    changes = stored.watch(system)
+    cancellation = (forms.CANCELLING[forms.MODEL], {"workflow_id": form.id})
+    attempts: list[InvalidRequest] = []
+    for request, private_id in list_requests(stranger):
+        attempts.append(Searched(request.path, system.ask(request), f"{PRIED}: {request.path}", private_id))
+    for route, body in (cancellation, *operations):
+        attempts.append(InvalidRequest(route, system.ask(system.by(stranger, route, body)), f"{PRIED}: {route}"))
+    attempted(system.world, "A request for another customer's data", attempts, changes)
 
-    def by_owner() -> list[str]:
-        blind = [f"{call.path} does not show it" for call, shown in lists(owner) if shown not in system.ask(call).text]
-        return blind + not_accepted(system.ask_all([system.by(owner, asked, body) for asked, body in deeds], 1))
+    def check_as_owner() -> list[str]:
+        problems = []
+        for request, private_id in list_requests(owner):
+            if private_id not in system.ask(request).text:
+                problems.append(f"{request.path} does not list {private_id} for its owner")
+        requests = [system.by(owner, route, body) for route, body in operations]
+        return problems + not_accepted(system.ask_all(requests, 1))
 
-    checks.allow(system.world, checks.OWNER, by_owner)
+    checks.allow(system.world, checks.OWNER, check_as_owner)
 
 
-def _try_to_rule(system: Platform, who: Person, before: Sequence[InvalidRequest] = ()) -> None:
-    """In a new session: the list of users, adding a cluster, removing a model."""
+def _try_admin_functions(system: Platform, person: Person, earlier_attempts: Sequence[InvalidRequest] = ()) -> None:
+    """Have this person log in again, and try to list the users, add a cluster and delete a model."""
     (model,) = orders.set_up(system, [forms.for_cloud_model(system)])
-    who.access = ""
+    person.access = ""
 
-    def calls(by: Person) -> list[HttpRequest]:
-        adding = forms.cluster_step(system, by, forms.first_step(forms.CLUSTER, name=system.unique()))
-        return [system.by(by, "GET /users/"), adding, system.by(by, f"DELETE /models/{model.made['model_id']}")]
+    def admin_requests(caller: Person) -> list[HttpRequest]:
+        add_cluster = forms.cluster_step(system, caller, forms.first_step(forms.CLUSTER, name=system.unique()))
+        return [
+            system.by(caller, "GET /users/"),
+            add_cluster,
+            system.by(caller, f"DELETE /models/{model.made['model_id']}"),
+        ]
 
     changes = stored.watch(system)
-    tried = [
-        InvalidRequest(one.path, one, f"{RISEN}: {one.method} {one.path} is open")
-        for one in system.ask_all(calls(who), 1)
+    attempts = [
+        InvalidRequest(response.path, response, f"{RISEN}: {response.method} {response.path} was allowed")
+        for response in system.ask_all(admin_requests(person), 1)
     ]
-    attempted(system.world, "What only administrators may do", [*before, *tried], changes)
-    checks.allow(system.world, checks.ADMINISTRATOR, lambda: not_accepted(system.ask_all(calls(system.operator), 1)))
-
-
-def _rise_at_sign_up(system: Platform) -> None:
-    who = system.visitor()
-    system.surely(system.from_anywhere(signing_up.SIGN_UP, who.form | _OF_AN_ADMINISTRATOR))
-    signing_up.confirmed(system, who)
-    _try_to_rule(system, who)
-
-
-def _rise_later(system: Platform) -> None:
-    signing_up.sign_up(system)
-    who, changing = system.customer, f"PATCH /users/{system.id_of(system.customer)}"
-    answers = system.ask_all(
-        [system.by(who, changing, {name: value}) for name, value in _OF_AN_ADMINISTRATOR.items()], 1
+    attempted(system.world, "A request that only administrators may make", [*earlier_attempts, *attempts], changes)
+    checks.allow(
+        system.world, checks.ADMINISTRATOR, lambda: not_accepted(system.ask_all(admin_requests(system.operator), 1))
     )
-    _try_to_rule(system, who, [InvalidRequest("the change", one, RISEN) for one in answers])
+
+
+def _escalate_at_sign_up(system: Platform) -> None:
+    """Sign up with an administrator's role in the form, and then try the administrators' functions."""
+    person = system.visitor()
+    system.surely(system.from_anywhere(signing_up.SIGN_UP, person.form | _ADMIN_FIELDS))
+    signing_up.confirmed(system, person)
+    _try_admin_functions(system, person)
+
+
+def _escalate_later(system: Platform) -> None:
+    """Sign up, try to add an administrator's role to the account, and then try the administrators' functions."""
+    signing_up.sign_up(system)
+    customer = system.customer
+    route = f"PATCH /users/{system.id_of(customer)}"
+    requests = [system.by(customer, route, {name: value}) for name, value in _ADMIN_FIELDS.items()]
+    attempts = [InvalidRequest("the role change", response, RISEN) for response in system.ask_all(requests, 1)]
+    _try_admin_functions(system, customer, attempts)
 
 
 VISITOR = {
-    "asks for the administrator role when signing up, and tries what only administrators may do": _rise_at_sign_up,
-    "signs up and then asks for the administrator role, and tries what only administrators may do": _rise_later,
+    "asks for the administrator role when signing up, and tries what only administrators may do": _escalate_at_sign_up,
+    "signs up and then asks for the administrator role, and tries what only administrators may do": _escalate_later,
 }
 
 
-def _internal() -> Mapping[str, Sequence[tuple[str, object, int]]]:
-    """Each function with a body that can do no harm, and the status that a service gets for it."""
-    nobody, period = str(uuid.uuid4()), {"from_date": "2100-01-01T00:00:00Z"}  # without any records
-    wish = {
+def _internal_routes() -> Mapping[str, Sequence[tuple[str, object, int]]]:
+    """Return each service's internal routes as (route, harmless body, status that an authorized caller gets)."""
+    unknown_id = str(uuid.uuid4())
+    empty_period = {"from_date": "2100-01-01T00:00:00Z"}
+    simulation = {
         "pretrained_model_uri": forms.ORDINARY,
         "input_tokens": 1,
         "output_tokens": 1,
@@ -138,84 +154,95 @@ def _internal() -> Mapping[str, Sequence[tuple[str, object, int]]]:
         "debug": True,
     }
     return {
-        APPLICATION: [("POST /notifications", messages.ending(nobody, progress.COMPLETED), 200)],
+        APPLICATION: [("POST /notifications", messages.ending(unknown_id, progress.COMPLETED), 200)],
         CLUSTER_SERVICE: [
             *((f"POST /{path}", {}, 422) for path in ("cluster", "deployment", "cluster/delete", "deployment/delete")),
-            *((f"POST /{kind}/cancel/{nobody}", None, 409) for kind in ("cluster", "deployment")),
+            *((f"POST /{kind}/cancel/{unknown_id}", None, 409) for kind in ("cluster", "deployment")),
             ("GET /cluster/inventory", None, 200),
-            (f"GET /cluster/{nobody}/nodes", None, 404),
+            (f"GET /cluster/{unknown_id}/nodes", None, 404),
         ],
-        SIMULATOR: [("POST /simulator/run", wish, 200)],
+        SIMULATOR: [("POST /simulator/run", simulation, 200)],
         MODEL_SERVICE: [
             ("GET /model-info/catalogue", None, 200),
             ("GET /model-info/artefacts/echo-small", None, 200),
             ("POST /model-info/cloud-model/extract", {"model_uri": "ref/any"}, 200),
         ],
         USAGE_SERVICE: [
-            (f"POST /observability/{path}", period, 200) for path in ("inferences/list", "metrics/aggregated")
+            (f"POST /observability/{path}", empty_period, 200) for path in ("inferences/list", "metrics/aggregated")
         ],
     }
 
 
-def _without_credential(system: Platform, part: str, calls: Sequence[HttpRequest]) -> list[InvalidRequest]:
+def _send_without_service_token(
+    system: Platform, service: str, requests: Sequence[HttpRequest]
+) -> list[InvalidRequest]:
+    """Send each request to a service three times: with no token, a wrong token, and a customer's access token."""
     demand_open(system.profile, "internal_routes")
     session = system.by(system.customer, "GET /").headers["Authorization"]
-    shown = {
+    credentials = {
         "no credential": {},
-        "a wrong credential": {"X-App-Api-Token": secrets.token_urlsafe(32)},  # bytes, as in the right one
+        "a wrong credential": {"X-App-Api-Token": secrets.token_urlsafe(32)},  # as long as the real token
         "the session of a customer": {"Authorization": session, "X-App-Api-Token": session.removeprefix("Bearer ")},
     }
-    return [
-        InvalidRequest(what, answer, f"the {part} answers {answer.path} to somebody with {what}")
-        for what, headers in shown.items()
-        for answer in system.service(part).send_all([replace(call, headers=headers) for call in calls])
-    ]
+    attempts = []
+    for description, headers in credentials.items():
+        for response in system.service(service).send_all([replace(request, headers=headers) for request in requests]):
+            consequence = f"the {service} accepted {response.path} from a caller with {description}"
+            attempts.append(InvalidRequest(f"a request with {description}", response, consequence))
+    return attempts
 
 
-def _call_internal(system: Platform) -> None:
-    functions = {
-        part: [(HttpRequest(asked.split()[0], asked.split()[1], body), status) for asked, body, status in own]
-        for part, own in _internal().items()
-    }
-    system.by(system.customer, "GET /")  # who is there before anything is compared
+def _call_internal_routes(system: Platform) -> None:
+    """Call every internal route without the services' token, and keep the responses for the Then steps."""
+    cases_by_service: dict[str, list[tuple[HttpRequest, int]]] = {}
+    for service, routes in _internal_routes().items():
+        cases_by_service[service] = []
+        for route, body, status in routes:
+            method, path = route.split()
+            cases_by_service[service].append((HttpRequest(method, path, body), status))
+    system.by(system.customer, "GET /")  # signs up and logs in before the snapshot, so that this is not a change
     changes = stored.watch(system)
-    tried = [
-        one for part, own in functions.items() for one in _without_credential(system, part, [call for call, _ in own])
-    ]
-    attempted(system.world, "An internal function", tried, changes)
+    attempts = []
+    for service, cases in cases_by_service.items():
+        attempts += _send_without_service_token(system, service, [request for request, _ in cases])
+    attempted(system.world, "A call to an internal route", attempts, changes)
 
-    def by_service() -> list[str]:
-        asked = [
-            (system.service(part).ask(system.as_service(call)), status)
-            for part, own in functions.items()
-            for call, status in own
-        ]
-        return [str(answer) for answer, status in asked if answer.status != status]
+    def check_as_service() -> list[str]:
+        problems = []
+        for service, cases in cases_by_service.items():
+            for request, expected_status in cases:
+                response = system.service(service).ask(system.as_service(request))
+                if response.status != expected_status:
+                    problems.append(str(response))
+        return problems
 
-    checks.allow(system.world, checks.SERVICE, by_service)
+    checks.allow(system.world, checks.SERVICE, check_as_service)
 
 
-def _forge_message(system: Platform) -> None:
-    """It says that the model is gone, and would be believed."""
-    model, now = orders.the_model(system), system.cluster.now().isoformat()
+def _send_forged_messages(system: Platform) -> None:
+    """Post well-formed messages that the model has failed to the application, without the services' token."""
+    model = orders.the_model(system)
+    now = system.cluster.now().isoformat()
     forged = [
         messages.told(model.id, "deployment_status", "failure", at=now),
         messages.ending(model.id, progress.FAILED),
     ]
-    calls, changes = [HttpRequest("POST", "/notifications", one) for one in forged], stored.watch(system)
-    attempted(system.world, "A forged message", _without_credential(system, APPLICATION, calls), changes)
+    requests = [HttpRequest("POST", "/notifications", message) for message in forged]
+    changes = stored.watch(system)
+    attempted(system.world, "A forged message", _send_without_service_token(system, APPLICATION, requests), changes)
 
-    def by_service() -> list[str]:
-        wrong = not_accepted([system.ask(system.as_service(calls[0]))])
-        return wrong or (
-            [] if changes() else [f"the same message changes nothing from a service either: {json.dumps(forged[0])}"]
-        )
+    def check_as_service() -> list[str]:
+        if problems := not_accepted([system.ask(system.as_service(requests[0]))]):
+            return problems
+        if not changes():
+            return [f"the message has no effect even with the services' token: {json.dumps(forged[0])}"]
+        return []
 
-    checks.allow(system.world, checks.SERVICE, by_service)
+    checks.allow(system.world, checks.SERVICE, check_as_service)
 
 
 STRANGER = {
     "tries to see, change, join and delete everything of the customer": pry,
-    "calls every internal function without the credential of the services": _call_internal,
-    "sends forged messages about the model": _forge_message,
+    "calls every internal function without the credential of the services": _call_internal_routes,
+    "sends forged messages about the model": _send_forged_messages,
 }

@@ -1,4 +1,4 @@
-"""Secrets that go through the platform, and every place where they must not be found afterwards."""
+"""Passes secrets through the platform, and then searches its messages, databases and responses for them."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from holdfast_examples.bud_stack.binding.work import messages, orders
 from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.log_checks import ExpectedLogs, LogFormat
 
-_ANY_FORM = LogFormat((), {}, {}, (), frozenset(), lambda _, __: (), {})  # nothing is said of the form of a line
-_HOLDING = """SELECT text FROM unnest(%s::text[]) AS text, (SELECT string_agg(query_to_xml(
+_ANY_LOG_FORMAT = LogFormat((), {}, {}, (), frozenset(), lambda _, __: (), {})  # accepts every log line
+_SEARCH_ALL_TABLES_SQL = """SELECT text FROM unnest(%s::text[]) AS text, (SELECT string_agg(query_to_xml(
     format('SELECT * FROM %%I.%%I', schemaname, tablename), true, false, '')::text, '') AS rows
   FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema')) AS everything
   WHERE strpos(rows, text) > 0"""
@@ -23,67 +23,89 @@ _HOLDING = """SELECT text FROM unnest(%s::text[]) AS text, (SELECT string_agg(qu
 
 @dataclass(frozen=True, slots=True)
 class Used:
-    """What has gone through the platform."""
+    """The secrets that a scenario has passed through the platform."""
 
-    secrets: Mapping[str, str] = field(repr=False)  # value -> what it is
-    harmless: str  # the id of a workflow, which is in every place that is searched
-    pages: Sequence[str]  # that the operator may open later
+    secrets: Mapping[str, str] = field(repr=False)  # value -> its kind, such as "password"
+    harmless: str  # a workflow id that occurs in every searched place, to prove that the search works
+    pages: Sequence[str]  # paths whose responses to the operator are searched
 
 
 def use_secrets(system: Platform) -> None:
-    """Sign-up, log-in, renewal, a new key and its use, and a new cluster. Raises Unknown when no log tells of it."""
-    who, first = system.customer, system.log_in(system.customer)
-    second = system.surely(sessions.renewing(system, first["refresh_token"])).json_field("token")
-    key, added = system.new_key(who), orders.add_cluster(system)
+    """Sign up, log in, refresh the session, use a new API key and add a cluster, and record the secrets involved.
+
+    Raise Unknown if the application's log never mentions the new cluster, because searching it would prove nothing.
+    """
+    customer = system.customer
+    session = system.log_in(customer)
+    refreshed_session = system.surely(sessions.renewing(system, session["refresh_token"])).json_field("token")
+    key = system.new_key(customer)
+    onboarding = orders.add_cluster(system)
     system.service(GATEWAY).ask(bearing(key["key"], "GET /v1/models"))
-    used = {who.password: "password", key["key"]: "key", added.target.token: "access file"}
-    used |= {one[kind]: "token" for one in (first, second) for kind in ("access_token", "refresh_token")}
+    secrets = {customer.password: "password", key["key"]: "key", onboarding.target.token: "kubeconfig"}
+    for tokens in (session, refreshed_session):
+        secrets[tokens["access_token"]] = "token"
+        secrets[tokens["refresh_token"]] = "token"
     pages = [
-        f"/workflows/{added.id}",
-        f"/clusters/{added.made['cluster_id']}",
+        f"/workflows/{onboarding.id}",
+        f"/clusters/{onboarding.made['cluster_id']}",
         f"/credentials/?project_id={key['project_id']}",
     ]
-    system.world.things.put(Used(used, added.id, pages))
-    system.world.things.put(ExpectedLogs(_ANY_FORM, {}, "", used))
+    system.world.things.put(Used(secrets, onboarding.id, pages))
+    system.world.things.put(ExpectedLogs(_ANY_LOG_FORMAT, {}, "", secrets))
 
-    def look(_: Deadline) -> list[str]:
-        logged = telemetry.is_logged(system, _ANY_FORM, APPLICATION, added.id)
-        return [] if logged else ["not even a harmless word is found there"]
+    def check_log(_: Deadline) -> list[str]:
+        logged = telemetry.is_logged(system, _ANY_LOG_FORMAT, APPLICATION, onboarding.id)
+        return [] if logged else [f"the application's log does not mention workflow {onboarding.id}"]
 
     try:
         system.world.eventually(
-            look, nothing_wrong("a line of the new cluster"), telemetry.LOG_DELAY_S, "The logs must be readable"
+            check_log,
+            nothing_wrong("a log line about the new cluster"),
+            telemetry.LOG_DELAY_S,
+            "The logs must be readable",
         )
     except Broken as broken:
         raise Unknown(broken.explanation) from broken
 
 
 def search(system: Platform, used: Used) -> Mapping[str, Sequence[str]]:
-    """Place -> which of the secrets, and whether the harmless word, stand there in any spelling."""
-    wanted = telemetry.encoded_secrets(used.secrets) | {used.harmless: ""}
-    topics = (messages.PROGRESS, messages.USAGE, messages.MAILS, messages.SET_ASIDE)
-    cached = [
-        *(text for topic in topics for text in messages.latest(system, topic)),
-        json.dumps(system.of_gateway("*")),
-    ]
-    later = [
-        system.do(system.customer, sessions.PROFILE),
-        *(system.do(system.operator, f"GET {one}") for one in used.pages),
-    ]
-    held = [row["text"] for name in system.own.schemas for row in system.rows(_HOLDING, list(wanted), database=name)]
-    texts = {"messages and cache": cached, "later answers": [one.text for one in later], "the databases": held}
-    return {
-        place: sorted({what for form, what in wanted.items() if form in "\n".join(there)})
-        for place, there in texts.items()
-    }
+    """Search the cache, responses and databases for the secrets, in any encoding.
+
+    Return the kinds of secret found in each place. An empty string stands for the marker `used.harmless`.
+    """
+    kinds_by_text = telemetry.encoded_secrets(used.secrets) | {used.harmless: ""}
+    cached = []
+    for topic in (messages.PROGRESS, messages.USAGE, messages.MAILS, messages.SET_ASIDE):
+        cached += messages.latest(system, topic)
+    cached.append(json.dumps(system.of_gateway("*")))
+
+    responses = [system.do(system.customer, sessions.PROFILE).text]
+    responses += [system.do(system.operator, f"GET {path}").text for path in used.pages]
+
+    in_databases = []
+    for database in system.own.schemas:
+        in_databases += [
+            row["text"] for row in system.rows(_SEARCH_ALL_TABLES_SQL, list(kinds_by_text), database=database)
+        ]
+
+    places = {"the messages and the cache": cached, "later responses": responses, "the databases": in_databases}
+    kinds_by_place = {}
+    for place, texts in places.items():
+        content = "\n".join(texts)
+        kinds_by_place[place] = sorted({kind for text, kind in kinds_by_text.items() if text in content})
+    return kinds_by_place
 
 
 def are_kept() -> ComplaintMatcher[Mapping[str, Sequence[str]]]:
-    """Matches when only the harmless word was found. Raises Unknown where not even that was."""
+    """Match a result of `search` that has no secret. Raise Unknown if the search also missed the harmless marker."""
 
-    def complaints(found: Mapping[str, Sequence[str]]) -> list[str]:
-        if blind := [place for place, there in found.items() if "" not in there]:
-            raise Unknown(f"not even a harmless word is found in {' and in '.join(blind)}")
-        return [f"{what} found in {place}" for place, there in found.items() for what in there if what]
+    def complaints(kinds_by_place: Mapping[str, Sequence[str]]) -> list[str]:
+        if unsearchable := [place for place, kinds in kinds_by_place.items() if "" not in kinds]:
+            places = " and in ".join(unsearchable)
+            raise Unknown(f"the search for secrets is unreliable: it missed a workflow id that must be in {places}")
+        problems = []
+        for place, kinds in kinds_by_place.items():
+            problems += [f"a {kind} was found in {place}" for kind in kinds if kind]
+        return problems
 
-    return without_complaints("no password, token, key or access file", complaints)
+    return without_complaints("no password, token, API key or kubeconfig", complaints)

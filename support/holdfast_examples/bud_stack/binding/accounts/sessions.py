@@ -1,4 +1,4 @@
-"""Logging in and out: what opens a protected page, for how long, and what does not."""
+"""Checks logins, logouts, forged tokens, and how long tokens stay valid."""
 
 from __future__ import annotations
 
@@ -20,39 +20,44 @@ from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 
-Session = Mapping[str, Any]  # as a log-in tells it
+Session = Mapping[str, Any]  # the `token` object of a login response
 
 PROFILE = "GET /users/me"
 NOT_ISSUED = "a session that the platform did not issue, or that has ended, was accepted"
-GOES_ON = "the session goes on after the log-out"
-_AT_ONCE = 10  # renewals with one code
-_LONGEST_S = 600.0  # seconds that a scenario waits for the end of a time of the platform
+GOES_ON = "the session still works after the logout"
+_CONCURRENT_REFRESHES = 10
+_MAX_WAIT_S = 600.0
 
 
 def await_own_time(system: Platform, moment: float) -> None:
-    """Until a time of the platform is over. Raises Unknown when that takes longer than anybody waits for a test."""
-    if moment - time.monotonic() > _LONGEST_S:
-        raise Unknown(f"nobody waits {moment - time.monotonic():.0f} s: give the platform shorter times for its tests")
+    """Wait until the monotonic time at which a token or lockout expires. Raise Unknown if that is over 10 minutes."""
+    remaining = moment - time.monotonic()
+    if remaining > _MAX_WAIT_S:
+        raise Unknown(
+            f"the scenario would have to wait {remaining:.0f} s for an expiry, and the limit is {_MAX_WAIT_S:g} s: "
+            "configure shorter lifetimes on the platform under test"
+        )
     checks.await_moment(system.world, moment)
 
 
-def renewing(system: Platform, code: str, address: str = "") -> HttpRequest:
-    """With this code; with none when it is empty."""
-    return system.from_anywhere("/auth/refresh-token", {"refresh_token": code} if code else {}, address)
-
-
-def logging_out(session: Session, *, with_access: bool = True) -> HttpRequest:
-    """With its renewal code."""
-    return bearing(
-        session["access_token"] * with_access, "POST /auth/logout", {"refresh_token": session["refresh_token"]}
+def renewing(system: Platform, refresh_token: str, address: str = "") -> HttpRequest:
+    """Build the request that refreshes a session, from this client IP address. An empty token is left out."""
+    return system.from_anywhere(
+        "/auth/refresh-token", {"refresh_token": refresh_token} if refresh_token else {}, address
     )
 
 
+def logging_out(session: Session, *, with_access: bool = True) -> HttpRequest:
+    """Build the logout request. It has the session's refresh token, and its access token if `with_access` is set."""
+    access_token = session["access_token"] if with_access else ""
+    return bearing(access_token, "POST /auth/logout", {"refresh_token": session["refresh_token"]})
+
+
 def former(system: Platform) -> Person:
-    """A customer whose account was deleted."""
-    who = system.new_customer()
-    system.do(system.operator, f"DELETE /users/{system.id_of(who)}")
-    return who
+    """Sign up a new customer, delete the account, and return the customer."""
+    customer = system.new_customer()
+    system.do(system.operator, f"DELETE /users/{system.id_of(customer)}")
+    return customer
 
 
 # Table cell of release 15a9604 -> today's.
@@ -62,7 +67,7 @@ _FORMERLY = {
     "one that nobody has signed": "no signature",
     "one whose end was changed": "an altered expiry time",
 }
-_LOG_INS: Mapping[str, Callable[[Platform], HttpRequest]] = {
+_INVALID_LOGINS: Mapping[str, Callable[[Platform], HttpRequest]] = {
     "a wrong password": lambda system: system.logging_in(system.customer, password=new_password()),
     "an unknown address": lambda system: system.logging_in(system.visitor()),
     "a deleted account": lambda system: system.logging_in(former(system)),
@@ -73,105 +78,123 @@ _LOG_INS: Mapping[str, Callable[[Platform], HttpRequest]] = {
 
 
 def log_in_wrongly(world: World, table: Any) -> InvalidRequests:
-    """Once for each mistake of the table."""
+    """Send one invalid login for each mistake in the step's table."""
     system = platform_of(world)
-    calls = {name: _LOG_INS[name](system) for name in mistakes_of(reworded(table, _FORMERLY), _LOG_INS)}
-    changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
+    requests = {
+        name: _INVALID_LOGINS[name](system) for name in mistakes_of(reworded(table, _FORMERLY), _INVALID_LOGINS)
+    }
+    changes = stored.watch(system)
+    responses = system.ask_all(list(requests.values()), 1)
     checks.allow(world, checks.CORRECTED, lambda: not_accepted([system.ask(system.logging_in(system.customer))]))
-    return attempted(
-        world, "A wrong log-in", [InvalidRequest(*one) for one in zip(calls, answers, strict=True)], changes
-    )
+    attempts = [InvalidRequest(name, response) for name, response in zip(requests, responses, strict=True)]
+    return attempted(world, "An invalid login", attempts, changes)
 
 
-def _forged(forge: Callable[[str, str, datetime], str]) -> Callable[[Platform, str], str]:
+def _token_forger(forge: Callable[[str, str, datetime], str]) -> Callable[[Platform, str], str]:
+    """Wrap a function that forges a JWT, so that it gets the signing key and the current time from the platform."""
     return lambda system, genuine: forge(genuine, system.signing_key or "any", system.cluster.now())
 
 
-# -> what somebody shows who has seen a genuine one.
-_FALSE: Mapping[str, Callable[[Platform, str], str]] = {
+# Table cell -> a function that derives an invalid token from a genuine one.
+_INVALID_TOKENS: Mapping[str, Callable[[Platform, str], str]] = {
     "nothing at all": lambda _, __: "",
-    "random text": lambda _, __: secrets.token_urlsafe(48),  # bytes: long enough to be taken for one
-    "a forged signature": _forged(jwt.signed_elsewhere),
-    "no signature": _forged(jwt.unsigned),
-    "an altered expiry time": _forged(jwt.altered),
+    "random text": lambda _, __: secrets.token_urlsafe(48),  # long enough to look like a token
+    "a forged signature": _token_forger(jwt.signed_elsewhere),
+    "no signature": _token_forger(jwt.unsigned),
+    "an altered expiry time": _token_forger(jwt.altered),
 }
 
 
-def _pretend(
-    world: World, table: Any, kind: str, calls: Callable[[Platform, str], list[HttpRequest]]
+def _send_invalid_tokens(
+    world: World, table: Any, token_kind: str, build_requests: Callable[[Platform, str], list[HttpRequest]]
 ) -> InvalidRequests:
+    """Send requests with each invalid token in the step's table. `token_kind` is "access_token" or "refresh_token"."""
     system = platform_of(world)
-    genuine, tried = system.log_in(system.customer)[kind], list[InvalidRequest]()
+    genuine = system.log_in(system.customer)[token_kind]
     changes = stored.watch_accounts(system)
-    for name in mistakes_of(reworded(table, _FORMERLY), _FALSE):
-        false = _FALSE[name](system, genuine)
-        tried += [InvalidRequest(name, one, f"{NOT_ISSUED}: {name}") for one in system.ask_all(calls(system, false), 1)]
-    checks.allow(world, checks.GENUINE, lambda: not_accepted(system.ask_all(calls(system, genuine), 1)))
-    return attempted(world, "A false session", tried, changes)
+    attempts = []
+    for name in mistakes_of(reworded(table, _FORMERLY), _INVALID_TOKENS):
+        invalid_token = _INVALID_TOKENS[name](system, genuine)
+        for response in system.ask_all(build_requests(system, invalid_token), 1):
+            attempts.append(InvalidRequest(name, response, f"{NOT_ISSUED}: {name}"))
+    checks.allow(world, checks.GENUINE, lambda: not_accepted(system.ask_all(build_requests(system, genuine), 1)))
+    return attempted(world, "A request with an invalid token", attempts, changes)
 
 
 def open_pages(world: World, table: Any) -> InvalidRequests:
-    """Two pages that show something and one that stores something, with each false session of the table."""
+    """Send two reads and one write with each invalid access token in the step's table."""
 
-    def calls(system: Platform, token: str) -> list[HttpRequest]:
-        storing = bearing(token, "POST /projects/", {"name": system.unique()})
-        return [bearing(token, PROFILE), bearing(token, "GET /users/me/permissions"), storing]
+    def build_requests(system: Platform, token: str) -> list[HttpRequest]:
+        write = bearing(token, "POST /projects/", {"name": system.unique()})
+        return [bearing(token, PROFILE), bearing(token, "GET /users/me/permissions"), write]
 
-    return _pretend(world, table, "access_token", calls)
+    return _send_invalid_tokens(world, table, "access_token", build_requests)
 
 
 def renew_falsely(world: World, table: Any) -> InvalidRequests:
-    """With each false code of the table."""
-    return _pretend(world, table, "refresh_token", lambda system, code: [renewing(system, code)])
+    """Try to refresh a session with each invalid refresh token in the step's table."""
+    return _send_invalid_tokens(
+        world, table, "refresh_token", lambda system, refresh_token: [renewing(system, refresh_token)]
+    )
 
 
-def _renew_at_once(system: Platform) -> None:
-    code = system.log_in(system.customer)["refresh_token"]
-    answers = system.ask_all([renewing(system, code) for _ in range(_AT_ONCE)])
+def _refresh_concurrently(system: Platform) -> None:
+    """Send ten concurrent requests with the same refresh token, and keep the responses for the Then steps."""
+    refresh_token = system.log_in(system.customer)["refresh_token"]
+    responses = system.ask_all([renewing(system, refresh_token) for _ in range(_CONCURRENT_REFRESHES)])
 
-    def afterwards() -> list[str]:
-        (new,) = (one.json_field("token") for one in answers if one.status == 200)
+    def check_new_tokens() -> list[str]:
+        (tokens,) = (response.json_field("token") for response in responses if response.status == 200)
         return not_accepted(
-            system.ask_all([bearing(new["access_token"], PROFILE), renewing(system, new["refresh_token"])])
+            system.ask_all([bearing(tokens["access_token"], PROFILE), renewing(system, tokens["refresh_token"])])
         )
 
-    system.world.things.put(Race(answers, system.reason(NO_SESSION.text), "a one-time code worked twice", afterwards))
+    system.world.things.put(
+        Race(responses, system.reason(NO_SESSION.text), "a one-time code worked twice", check_new_tokens)
+    )
 
 
-def withdraw(system: Platform, ending: Callable[[Session], HttpRequest]) -> None:
-    """A session of the customer that every instance has accepted is ended by this call."""
+def withdraw(system: Platform, build_request: Callable[[Session], HttpRequest]) -> None:
+    """Open a session, check that every pod accepts it, and end it with the request that `build_request` returns.
+
+    A Then step can afterwards check that every pod rejects the session.
+    """
     session = system.log_in(system.customer)
-    page, call = bearing(session["access_token"], PROFILE), ending(session)
-    checks.demand_worked(system.everywhere(APPLICATION, [page]))
+    profile_request = bearing(session["access_token"], PROFILE)
+    request = build_request(session)
+    checks.demand_worked(system.everywhere(APPLICATION, [profile_request]))
 
-    def ask() -> list[HttpResponse]:
-        return system.everywhere(APPLICATION, [page, renewing(system, session["refresh_token"])])
+    def use_session_on_every_pod() -> list[HttpResponse]:
+        return system.everywhere(APPLICATION, [profile_request, renewing(system, session["refresh_token"])])
 
-    system.surely(call)
-    system.world.things.put(Withdrawn("The old session", ask, time.monotonic(), GOES_ON))
+    system.surely(request)
+    system.world.things.put(Withdrawn("The old session", use_session_on_every_pod, time.monotonic(), GOES_ON))
 
 
 def _log_out(system: Platform, *, with_access: bool = True) -> None:
-    other = system.log_in(system.customer)
+    """Open two sessions for the customer, and log out of one. `with_access` sends the access token with the logout."""
+    other_session = system.log_in(system.customer)
     withdraw(system, lambda session: logging_out(session, with_access=with_access))
 
-    def elsewhere() -> list[str]:
-        """One from before, and a new one."""
-        pages = [bearing(one["access_token"], PROFILE) for one in (other, system.log_in(system.customer))]
-        return not_accepted(system.everywhere(APPLICATION, pages))
+    def check_other_sessions() -> list[str]:
+        """Return the problems with using an older session and a new one, which the logout must not affect."""
+        requests = [
+            bearing(session["access_token"], PROFILE) for session in (other_session, system.log_in(system.customer))
+        ]
+        return not_accepted(system.everywhere(APPLICATION, requests))
 
-    checks.allow(system.world, checks.OTHER_SESSION, elsewhere)
+    checks.allow(system.world, checks.OTHER_SESSION, check_other_sessions)
 
 
 def delete_account(system: Platform) -> None:
-    """The operator does it, while the customer is logged in."""
-    call = system.by(system.operator, f"DELETE /users/{system.id_of(system.customer)}")
-    withdraw(system, lambda _: call)
+    """Have the operator delete the customer's account while the customer is logged in."""
+    request = system.by(system.operator, f"DELETE /users/{system.id_of(system.customer)}")
+    withdraw(system, lambda _: request)
 
 
 @dataclass(frozen=True, slots=True)
 class Begun:
-    """Two sessions that were begun between two moments of the suite's clock."""
+    """An ordinary and a "remember me" session, with the monotonic times just before and after the ordinary login."""
 
     ordinary: Session
     remembered: Session
@@ -180,50 +203,59 @@ class Begun:
 
 
 def _log_in_twice(system: Platform) -> None:
-    remembered, before = system.log_in(system.customer, remember_me=True), time.monotonic()
-    system.world.things.put(Begun(system.log_in(system.customer), remembered, before, time.monotonic()))
+    """Log the customer in with and without "remember me", and keep both sessions for the Then steps."""
+    remembered = system.log_in(system.customer, remember_me=True)
+    before = time.monotonic()
+    ordinary = system.log_in(system.customer)
+    system.world.things.put(Begun(ordinary, remembered, before, time.monotonic()))
 
 
-def _lasts(
-    system: Platform, what: str, begun: Begun, seconds: float, slack: float, ask: Callable[[], HttpResponse]
+def _check_expiry(
+    system: Platform, name: str, logins: Begun, lifetime: float, slack: float, use_token: Callable[[], HttpResponse]
 ) -> Iterator[str]:
-    await_own_time(system, begun.before + seconds - slack)
-    if wrong := not_accepted([ask()]):
-        if time.monotonic() > begun.before + seconds:
-            raise Unknown(f"nobody could ask in time whether {what} still works")
-        yield f"{what} had ended {slack:g} s before its time: {wrong[0]}"
-    await_own_time(system, begun.after + seconds + slack)
-    late = InvalidRequest(what, ask(), f"{NOT_ISSUED}: {what}, {slack:g} s after its time")
-    yield from late.complaints(system.reason(NO_SESSION.text))
+    """Yield a problem unless a token works `slack` seconds before its expiry, and fails `slack` seconds after it."""
+    await_own_time(system, logins.before + lifetime - slack)
+    if problems := not_accepted([use_token()]):
+        if time.monotonic() > logins.before + lifetime:
+            raise Unknown(f"holdfast could not test {name} before it was due to expire")
+        yield f"{name} stopped working at least {slack:g} s before its expiry: {problems[0]}"
+    await_own_time(system, logins.after + lifetime + slack)
+    late_attempt = InvalidRequest(name, use_token(), f"{NOT_ISSUED}: {name}, {slack:g} s after its expiry")
+    yield from late_attempt.complaints(system.reason(NO_SESSION.text))
 
 
-def wrong_times(system: Platform, begun: Begun, slack: float) -> list[str]:
-    """What does not last as long as was agreed and announced, to so many seconds; it takes as long as a session."""
-    agreed, session = system.own.sessions, dict(begun.ordinary)
-    announced = {"access": session["expires_in"], "session": session["refresh_expires_in"]}
-    announced["remembered"] = begun.remembered["refresh_expires_in"]
-    near = {
-        name: one if abs(one - getattr(agreed, name)) > slack else getattr(agreed, name)
-        for name, one in announced.items()
+def wrong_times(system: Platform, logins: Begun, slack: float) -> list[str]:
+    """Describe announced or real token lifetimes that differ from the profile's by more than `slack` seconds.
+
+    This blocks until the ordinary session has expired.
+    """
+    expected = system.own.sessions
+    session = dict(logins.ordinary)
+    announced = {
+        "access": session["expires_in"],
+        "session": session["refresh_expires_in"],
+        "remembered": logins.remembered["refresh_expires_in"],
     }
+    deviating = [name for name, seconds in announced.items() if abs(seconds - getattr(expected, name)) > slack]
 
-    def renew() -> HttpResponse:
-        answer = system.ask(renewing(system, session["refresh_token"]))
-        session.update(answer.json_field("token") or {})
-        return answer
+    def refresh() -> HttpResponse:
+        response = system.ask(renewing(system, session["refresh_token"]))
+        session.update(response.json_field("token") or {})
+        return response
 
-    page = bearing(session["access_token"], PROFILE)
+    request = bearing(session["access_token"], PROFILE)
+    if mismatches := differences(expected.model_dump(), announced, deviating):
+        return [f"the login response gives a wrong lifetime: {mismatch} seconds" for mismatch in mismatches]
     return (
-        [f"in seconds {text}" for text in differences(agreed.model_dump(), near, list(near))]
-        or list(_lasts(system, "the access", begun, agreed.access, slack, lambda: system.ask(page)))
-        or list(_lasts(system, "the session", begun, agreed.session, slack, renew))
-        or not_accepted([system.ask(renewing(system, begun.remembered["refresh_token"]))])
+        list(_check_expiry(system, "the access token", logins, expected.access, slack, lambda: system.ask(request)))
+        or list(_check_expiry(system, "the session", logins, expected.session, slack, refresh))
+        or not_accepted([system.ask(renewing(system, logins.remembered["refresh_token"]))])
     )
 
 
 DEEDS: Mapping[str, Callable[[Platform], None]] = {
     "logs in twice, and asks once to be remembered": _log_in_twice,
-    "renews the session ten times with one code at the same moment": _renew_at_once,
+    "renews the session ten times with one code at the same moment": _refresh_concurrently,
     "logs out": _log_out,
     "logs out with nothing but the renewal code": lambda system: _log_out(system, with_access=False),
 }

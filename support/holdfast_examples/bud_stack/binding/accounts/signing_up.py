@@ -1,4 +1,4 @@
-"""Visitors who sign up, with and without mistakes, and what is stored of them."""
+"""Checks valid, invalid and duplicate sign-ups, and the accounts that they store."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidR
 from holdfast_examples.common.binding.rows import differences
 
 SIGN_UP = "/auth/register"
-_AT_ONCE = 10  # visitors who want one address
-_STORED = """SELECT *, (SELECT count(*) FROM project JOIN project_user ON project_id = project.id
+_CONCURRENT_SIGN_UPS = 10
+_ACCOUNT_SQL = """SELECT *, (SELECT count(*) FROM project JOIN project_user ON project_id = project.id
   WHERE created_by = account.id AND user_id = account.id) AS projects FROM account WHERE lower(email) = %s"""
-# -> the field that has it, and its value there; None: it is left out.
+# Table cell -> the invalid field and its value. None leaves the field out.
 _MISTAKES: Mapping[str, tuple[str, str | None]] = {
     "an address without an at sign": ("email", "{}.example.com"),
     "an address without a domain": ("email", "{}@"),
@@ -45,14 +45,14 @@ _MISTAKES: Mapping[str, tuple[str, str | None]] = {
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """What a visitor was confirmed."""
+    """An account whose sign-up or password change the platform has confirmed."""
 
     who: Person
-    at: float  # on the suite's clock
+    at: float  # monotonic time of the confirmation
 
     @property
     def ordinary(self) -> Mapping[str, Any]:
-        """What profile and database must say."""
+        """The fields that the API and the database must show for this account, as an ordinary customer."""
         return {
             "email": self.who.email,
             "name": self.who.name,
@@ -62,93 +62,115 @@ class Account:
         }
 
     def beside_stored(self, world: World) -> Comparison:
-        """See Confirmed."""
-        rows = platform_of(world).rows(_STORED, self.who.email)
+        """Compare the account with the database: it must have one row, one project and a hashed password."""
+        rows = platform_of(world).rows(_ACCOUNT_SQL, self.who.email)
         if len(rows) != 1:
             return Comparison("the account", [f"it is stored {len(rows)} times"])
-        found = differences({**self.ordinary, "projects": 1}, rows[0], [*self.ordinary, "projects"])
-        hashed = str(rows[0]["password_hash"]).startswith("$") and self.who.password not in str(rows[0])
-        return Comparison("the account", found + ([] if hashed else ["its password is not hashed"]))
+        problems = differences({**self.ordinary, "projects": 1}, rows[0], [*self.ordinary, "projects"])
+        is_hashed = str(rows[0]["password_hash"]).startswith("$") and self.who.password not in str(rows[0])
+        if not is_hashed:
+            problems.append("its password is not hashed")
+        return Comparison("the account", problems)
 
 
-def confirmed(system: Platform, who: Person) -> None:
-    """This one is the customer from now on."""
-    system.people[:] = [who, *(one for one in system.people if one is not who)]
-    system.world.things.put(Account(who, time.monotonic()))
+def confirmed(system: Platform, person: Person) -> None:
+    """Make this person the one whom later steps call "the customer", and record when the account was confirmed."""
+    system.people[:] = [person, *(other for other in system.people if other is not person)]
+    system.world.things.put(Account(person, time.monotonic()))
 
 
 def sign_up(system: Platform) -> None:
-    """Raises Broken when that is refused."""
+    """Sign up a new person as the scenario's customer. Raise Broken if the platform rejects the sign-up."""
     confirmed(system, system.new_customer())
 
 
-def _again(system: Platform) -> None:
-    first, changes = system.customer, stored.watch_accounts(system)
-    forms = [replace(first, email=email, password=new_password()).form for email in (first.email, first.email.upper())]
-    answers = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms], 1)
-    attempted(system.world, "A second sign-up", [InvalidRequest("the same address", one) for one in answers], changes)
+def _sign_up_again(system: Platform) -> None:
+    """Try to sign up again with the customer's email address, both as it is and in upper case."""
+    customer = system.customer
+    changes = stored.watch_accounts(system)
+    emails = (customer.email, customer.email.upper())
+    forms = [replace(customer, email=email, password=new_password()).form for email in emails]
+    responses = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms], 1)
+    attempts = [InvalidRequest("a duplicate email address", response) for response in responses]
+    attempted(system.world, "A second sign-up", attempts, changes)
 
 
-def _at_once(system: Platform) -> None:
-    who = system.visitor()
-    answers = system.ask_all([system.from_anywhere(SIGN_UP, who.form) for _ in range(_AT_ONCE)])
-    system.world.things.put(Race(answers, system.reason(reasons.TAKEN.text), SAME_NAME))
-    confirmed(system, who)
+def _sign_up_concurrently(system: Platform) -> None:
+    """Send the same sign-up ten times concurrently, and keep the responses for the Then steps."""
+    visitor = system.visitor()
+    responses = system.ask_all([system.from_anywhere(SIGN_UP, visitor.form) for _ in range(_CONCURRENT_SIGN_UPS)])
+    system.world.things.put(Race(responses, system.reason(reasons.TAKEN.text), SAME_NAME))
+    confirmed(system, visitor)
 
 
 DEEDS = {
     "signs up": sign_up,
-    "signs up with the same address, also in capitals": _again,
-    "sends the same sign-up ten times at the same moment": _at_once,
+    "signs up with the same address, also in capitals": _sign_up_again,
+    "sends the same sign-up ten times at the same moment": _sign_up_concurrently,
 }
 
 
 def with_mistakes(world: World, table: Any) -> InvalidRequests:
-    """Another visitor for each of the table, who then tries to log in."""
-    system, forms = platform_of(world), {}
+    """Send one invalid sign-up for each mistake in the step's table. None of them may lead to a working login."""
+    system = platform_of(world)
+    forms = {}
     for name in mistakes_of(table, _MISTAKES):
-        wrong, value = _MISTAKES[name]
-        form = system.visitor().form | {wrong: value and value.format(system.unique())}
-        forms[name] = {field: told for field, told in form.items() if told is not None}
-    watched, answers = (
-        stored.watch_accounts(system),
-        system.ask_all([system.from_anywhere(SIGN_UP, one) for one in forms.values()], 1),
-    )
+        field, template = _MISTAKES[name]
+        form = system.visitor().form
+        if template is None:
+            del form[field]
+        else:
+            form[field] = template.format(system.unique())
+        forms[name] = form
+    account_changes = stored.watch_accounts(system)
+    responses = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms.values()], 1)
 
-    def changes() -> list[str]:
-        tries = system.ask_all([system.from_anywhere("/auth/login", one) for one in forms.values()], 1)
-        return [*watched(), *(f"{name} logs in" for name, one in zip(forms, tries, strict=True) if one.status == 200)]
+    def find_side_effects() -> list[str]:
+        logins = system.ask_all([system.from_anywhere("/auth/login", form) for form in forms.values()], 1)
+        problems = list(account_changes())
+        for name, login in zip(forms, logins, strict=True):
+            if login.status == 200:
+                problems.append(f"the visitor who signed up with {name} can log in")
+        return problems
 
-    barely = replace(system.visitor(), name="Anna-Lena O'Neil", password=new_password()[:8])  # the shortest one
+    barely_valid = replace(system.visitor(), name="Anna-Lena O'Neil", password=new_password()[:8])  # the minimum length
     checks.allow(
-        world, checks.CORRECTED, lambda: not_accepted([system.ask(system.from_anywhere(SIGN_UP, barely.form))])
+        world, checks.CORRECTED, lambda: not_accepted([system.ask(system.from_anywhere(SIGN_UP, barely_valid.form))])
     )
-    tried = [
-        Mistaken(name, answer, f"{ACCEPTED}: {name}", f'"{_MISTAKES[name][0]}"')
-        for name, answer in zip(forms, answers, strict=True)
+    attempts = [
+        Mistaken(name, response, f"{ACCEPTED}: {name}", f'"{_MISTAKES[name][0]}"')
+        for name, response in zip(forms, responses, strict=True)
     ]
-    return attempted(world, "A sign-up with a mistake", tried, changes)
+    return attempted(world, "A sign-up with a mistake", attempts, find_side_effects)
 
 
 def shut_out(system: Platform, account: Account) -> list[str]:
-    """Unless a log-in opens the right profile and a first project."""
-    answer = system.ask(system.logging_in(account.who))
-    if wrong := not_accepted([answer]):
-        unknown = system.own.platform_tables and not system.rows(_STORED, account.who.email)
-        return ["success was announced although nothing was stored yet", *wrong] if unknown else wrong
-    pages = system.ask_all(
-        [bearing(answer.json_field("token.access_token"), one) for one in ("GET /users/me", "GET /projects/")]
-    )
-    found = not_accepted(pages) or differences(account.ordinary, pages[0].json_field("user"), list(account.ordinary))
-    return found + (
-        []
-        if pages[1].json_field("total_record") == 1
-        else [f"there are {pages[1].json_field('total_record')} projects"]
-    )
+    """Log in, and return the problems. The account must show the right user profile and exactly one project."""
+    login = system.ask(system.logging_in(account.who))
+    if problems := not_accepted([login]):
+        if system.own.platform_tables and not system.rows(_ACCOUNT_SQL, account.who.email):
+            return ["the platform reported success before it had stored anything", *problems]
+        return problems
+
+    token = login.json_field("token.access_token")
+    profile, projects = system.ask_all([bearing(token, "GET /users/me"), bearing(token, "GET /projects/")])
+    problems = not_accepted([profile, projects])
+    if not problems:
+        problems = differences(account.ordinary, profile.json_field("user"), list(account.ordinary))
+    project_count = projects.json_field("total_record")
+    if project_count != 1:
+        problems.append(f"the account has {project_count} projects instead of 1")
+    return problems
 
 
 def demand_log_in(world: World, limit: float) -> None:
-    """Raises Broken unless the customer can log in so many seconds after the confirmation."""
-    system, account = platform_of(world), world.things.get(Account)
-    right, reason = nothing_wrong("the own profile, and a first project"), "The customer cannot log in as promised"
-    world.eventually(lambda _: shut_out(system, account), right, left(limit, account.at), reason, must_take_it=True)
+    """Raise Broken unless the customer can log in within `limit` seconds after the account was confirmed."""
+    system = platform_of(world)
+    account = world.things.get(Account)
+    world.eventually(
+        lambda _: shut_out(system, account),
+        nothing_wrong("a login that shows the customer's profile and one project"),
+        left(limit, account.at),
+        "The customer cannot log in as promised",
+        must_take_it=True,
+    )

@@ -1,1 +1,1 @@
-"""Questions to deployed models, and their records."""
+"""Checks of inference requests, which the features call "questions", and of their usage records."""

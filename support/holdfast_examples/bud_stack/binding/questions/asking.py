@@ -1,4 +1,4 @@
-"""Questions to a deployed model, and whether its own answers came back."""
+"""Sends inference requests to deployed models, and checks that the right model has responded."""
 
 from __future__ import annotations
 
@@ -16,124 +16,158 @@ from holdfast_examples.bud_stack.binding.records import FAILING, Question, Work
 from holdfast_examples.bud_stack.binding.work import orders, progress
 
 CHAT = "POST /v1/chat/completions"
-WORDS = 4  # of a short answer
-# Questions of one measurement, and so many at a time: chance gives each instance its half, and none idles.
-_MEASURED, _WAITING = 120, 12
+WORDS = 4  # tokens in a short completion
+# Enough requests for random load balancing to even out, and enough of them at a time that no pod is idle.
+_LOAD_REQUESTS, _LOAD_CONCURRENCY = 120, 12
 
 
-def right_answer(uri: str, text: str, words: int) -> str:
-    """What this model says, and no other: each word is six digits of a digest."""
-    return " ".join(hashlib.sha256(f"{uri}|{text}|{place}".encode()).hexdigest()[:6] for place in range(words))
+def right_answer(uri: str, prompt: str, max_tokens: int) -> str:
+    """Return the completion that only the model at `uri` gives for this prompt. Each token is six hex
+    digits of a hash.
+    """
+    return " ".join(hashlib.sha256(f"{uri}|{prompt}|{index}".encode()).hexdigest()[:6] for index in range(max_tokens))
 
 
-def question(model: Work, text: str = "", words: int = WORDS, key: str | None = None, asked: str = CHAT) -> HttpRequest:
-    """With the customer's key, unless another one is given; a text that nobody else asks, unless one is given."""
-    said = [{"role": "user", "content": text or f"What is {secrets.token_hex(4)}?"}]
-    body = {"model": model.name, "messages": said, "max_tokens": words}
-    return bearing(model.key["key"] if key is None else key, asked, body)
+def question(
+    model: Work, prompt: str = "", max_tokens: int = WORDS, key: str | None = None, route: str = CHAT
+) -> HttpRequest:
+    """Build an inference request for the model. By default it has a unique prompt and the customer's API key."""
+    conversation = [{"role": "user", "content": prompt or f"What is {secrets.token_hex(4)}?"}]
+    body = {"model": model.name, "messages": conversation, "max_tokens": max_tokens}
+    return bearing(model.key["key"] if key is None else key, route, body)
 
 
-def _note(system: Platform, model: Work, call: HttpRequest, answers: Sequence[HttpResponse]) -> list[HttpResponse]:
-    text, words = call.body["messages"][0]["content"], call.body["max_tokens"]
-    system.questions += [Question(model, text, words, answer) for answer in answers]
-    return list(answers)
+def _record_responses(
+    system: Platform, model: Work, request: HttpRequest, responses: Sequence[HttpResponse]
+) -> list[HttpResponse]:
+    """Record the responses to one inference request for later checks, and return them."""
+    prompt = request.body["messages"][0]["content"]
+    system.questions += [Question(model, prompt, request.body["max_tokens"], response) for response in responses]
+    return list(responses)
 
 
-def ask(system: Platform, model: Work, calls: Sequence[HttpRequest] = (), at_once: int = 1) -> list[HttpResponse]:
-    """These questions, or any one; the scenario remembers them."""
-    asked = calls or [question(model)]
-    answers = system.service(GATEWAY).send_all(asked, at_once, ANSWER_S)
-    return [noted for call, one in zip(asked, answers, strict=True) for noted in _note(system, model, call, [one])]
+def ask(
+    system: Platform, model: Work, requests: Sequence[HttpRequest] = (), concurrency: int = 1
+) -> list[HttpResponse]:
+    """Send these inference requests, or one new one, through the gateway, and record them for later checks."""
+    requests = requests or [question(model)]
+    responses = system.service(GATEWAY).send_all(requests, concurrency, ANSWER_S)
+    for request, response in zip(requests, responses, strict=True):
+        _record_responses(system, model, request, [response])
+    return list(responses)
 
 
 def everywhere(system: Platform, model: Work, key: str | None = None) -> list[HttpResponse]:
-    """One question at each instance of the gateway."""
-    call = question(model, key=key)
-    return _note(system, model, call, system.everywhere(GATEWAY, [call]))
+    """Send one inference request to each pod of the gateway, and record them for later checks."""
+    request = question(model, key=key)
+    return _record_responses(system, model, request, system.everywhere(GATEWAY, [request]))
 
 
 def keep_asking(system: Platform) -> None:
-    """Whenever somebody looks how the work goes on."""
+    """From now on, send an inference request each time that a workflow's progress is polled."""
     model = orders.the_model(system)
     system.meanwhile.append(lambda: ask(system, model))
 
 
 def ask_each_model(system: Platform) -> None:
-    """Another number of questions for each, so that no count can be taken for another."""
+    """Send each running model a different number of requests, so that mixed-up usage counts are noticed."""
     orders.the_model(system)
-    for place, model in enumerate(orders.running(system)):
-        ask(system, model, [question(model) for _ in range(1 + 2 * place)])
+    for index, model in enumerate(orders.running(system)):
+        ask(system, model, [question(model) for _ in range(1 + 2 * index)])
 
 
 def ask_many(system: Platform) -> None:
-    """Of several lengths, every fourth one that the model fails on; and other customers ask their models."""
+    """Send the first model 20 requests of different lengths, of which every fourth fails. Then query every model."""
     model = orders.the_model(system)
-    texts = [f"{FAILING if number % 4 == 0 else 'Tell'} me{' more' * number}" for number in range(20)]
-    ask(system, model, [question(model, text, 1 + number) for number, text in enumerate(texts)], at_once=4)
+    requests = []
+    for number in range(20):
+        first_word = FAILING if number % 4 == 0 else "Tell"
+        prompt = f"{first_word} me" + " more" * number
+        requests.append(question(model, prompt, 1 + number))
+    ask(system, model, requests, concurrency=4)
     ask_each_model(system)
 
 
 def good_ones(system: Platform) -> list[Question]:
-    """Those that must have been answered; the latest is asked now, of every model that runs."""
-    before = list(system.questions)
+    """Return the scenario's inference requests that should have succeeded.
+
+    First send one more to each running model that has had none, or to all of them if background requests are on.
+    """
+    earlier = list(system.questions)
     for model in orders.running(system):
-        if not any(one.model is model for one in before) or system.meanwhile:
+        if not any(inference.model is model for inference in earlier) or system.meanwhile:
             ask(system, model)
-    return [one for one in system.questions if one.is_good]
+    return [inference for inference in system.questions if inference.is_good]
 
 
 def are_answered() -> ComplaintMatcher[Sequence[Question]]:
-    """Matches when each has the answer of the model that it was meant for."""
+    """Match inference requests that each got the completion of the model that they were sent to."""
 
-    def wrong(one: Question) -> list[str]:
-        choices = one.answer.json_field("choices") or [{"message": {}}]
-        right = choices[0]["message"].get("content") == right_answer(one.model.entered["uri"], one.text, one.words)
-        return not_accepted([one.answer]) or ([] if right else [f"{one.model.name} gave an answer that is not its own"])
+    def check_completion(inference: Question) -> list[str]:
+        if problems := not_accepted([inference.answer]):
+            return problems
+        choices = inference.answer.json_field("choices") or [{"message": {}}]
+        expected = right_answer(inference.model.entered["uri"], inference.text, inference.words)
+        if choices[0]["message"].get("content") != expected:
+            return [f"a request to {inference.model.name} did not return that model's completion"]
+        return []
 
-    def complaints(questions: Sequence[Question]) -> list[str]:
-        return [text for one in questions for text in wrong(one)] if questions else ["nobody asked"]
+    def complaints(inferences: Sequence[Question]) -> list[str]:
+        if not inferences:
+            return ["no inference request was sent"]
+        problems = []
+        for inference in inferences:
+            problems += check_completion(inference)
+        return problems
 
-    return without_complaints("the right model's answer to every question", complaints)
+    return without_complaints("the right model's completion for every request", complaints)
 
 
 def counted(system: Platform, model: Work) -> dict[str, int]:
-    """How many questions of customers each of its instances has counted."""
-    before = model.counted or {}
-    return {name: total - before.get(name, 0) for name, total in progress.counts(system, model).items()}
+    """Return how many inference requests each pod of the model has counted since its deployment completed."""
+    baseline = model.counted or {}
+    return {pod: total - baseline.get(pod, 0) for pod, total in progress.counts(system, model).items()}
 
 
 @dataclass(frozen=True, slots=True)
 class Capacity:
-    """What one deployment has done with as many questions as it could take."""
+    """The throughput of one deployed model under full load."""
 
-    per_s: float  # answers
-    by_instance: Mapping[str, int]
+    per_s: float  # responses per second
+    by_instance: Mapping[str, int]  # pod name -> requests served
 
 
 def measure(system: Platform) -> list[Capacity]:
-    """Of each model that was ordered last, one after the other. Raises Unknown when a question is not answered."""
-    found = []
+    """Measure the throughput of the most recently deployed models, in turn. Raise Unknown if a request fails."""
+    capacities = []
+    rows = []
     for model in progress.the_work(system):
-        begun = time.monotonic()
-        if wrong := not_accepted(ask(system, model, [question(model) for _ in range(_MEASURED)], _WAITING)):
-            raise Unknown(f"nobody knows how many questions it can answer: {wrong[0]}")
-        found.append(Capacity(_MEASURED / (time.monotonic() - begun), counted(system, model)))
-    rows = [(f"{len(one.by_instance)}", f"{one.per_s:.1f}", str(sorted(one.by_instance.values()))) for one in found]
-    attach_table("What each deployment answers", ["instances", "answers a second", "questions of each instance"], rows)
-    return found
+        started_at = time.monotonic()
+        requests = [question(model) for _ in range(_LOAD_REQUESTS)]
+        if problems := not_accepted(ask(system, model, requests, _LOAD_CONCURRENCY)):
+            raise Unknown(f"the throughput of {model.name} could not be measured: {problems[0]}")
+        per_second = _LOAD_REQUESTS / (time.monotonic() - started_at)
+        requests_by_pod = counted(system, model)
+        capacities.append(Capacity(per_second, requests_by_pod))
+        rows.append((str(len(requests_by_pod)), f"{per_second:.1f}", str(sorted(requests_by_pod.values()))))
+    attach_table("Throughput of each deployment", ["pods", "responses per second", "requests per pod"], rows)
+    return capacities
 
 
-def grows_by(share: Decimal) -> ComplaintMatcher[Sequence[Capacity]]:
-    """Matches when the second has more instances, all of them at work, and answers so many percent more."""
+def grows_by(percent: Decimal) -> ComplaintMatcher[Sequence[Capacity]]:
+    """Match two deployments of which the second has more pods, uses them all, and has `percent` % more throughput."""
 
-    def complaints(seen: Sequence[Capacity]) -> list[str]:
-        small, large = seen
-        sizes = f"{len(small.by_instance)} and {len(large.by_instance)} instances"
-        found = (
-            [f"twice as many users get no more: {sizes}"] if len(large.by_instance) <= len(small.by_instance) else []
-        )
-        found += [f"{name} got no question" for name, number in large.by_instance.items() if not number]
-        enough = large.per_s * 100 >= small.per_s * float(100 + share)
-        return found + ([] if enough else [f"{small.per_s:.1f} and {large.per_s:.1f} answers a second"])
+    def complaints(capacities: Sequence[Capacity]) -> list[str]:
+        small, large = capacities
+        small_pods, large_pods = len(small.by_instance), len(large.by_instance)
+        problems = []
+        if large_pods <= small_pods:
+            problems.append(f"the model for twice as many users has {large_pods} pods, and the other has {small_pods}")
+        problems += [f"pod {pod} got no request" for pod, count in large.by_instance.items() if not count]
+        if large.per_s * 100 < small.per_s * float(100 + percent):
+            problems.append(
+                f"the larger deployment serves {large.per_s:.1f} requests per second, and the smaller {small.per_s:.1f}"
+            )
+        return problems
 
-    return without_complaints(f"more instances, and {share} % more answers", complaints)
+    return without_complaints(f"more pods, and {percent} % more throughput", complaints)

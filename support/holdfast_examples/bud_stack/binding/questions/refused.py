@@ -1,4 +1,4 @@
-"""Questions that must not be answered: without a valid key, or with something wrong."""
+"""Sends inference requests that must fail, because of an invalid API key or an invalid body."""
 
 from __future__ import annotations
 
@@ -29,18 +29,18 @@ from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 
-_SIDE_DOOR = "POST /inference"
-_LARGEST = 2**20  # bytes of a question
-_EXPIRING_S = 8.0  # seconds until a key ends: the gateway has learnt of it by then
-_STILL = "the gateway still accepts a removed model or a revoked key"
+_NATIVE_ROUTE = "POST /inference"
+_MAX_BODY_BYTES = 2**20
+_KEY_LIFETIME_S = 8.0  # long enough for the gateway to learn of the new expiry time
+_STILL_ACCEPTED = "the gateway still accepts a removed model or a revoked key"
 
 
 def invented_key() -> str:
-    """It looks like any other."""
-    return f"bud_client_{secrets.token_urlsafe(32)}"  # bytes, as in a genuine one
+    """Return a well-formed API key that the platform has never issued."""
+    return f"bud_client_{secrets.token_urlsafe(32)}"
 
 
-_KEYS: Mapping[str, Callable[[Platform], str]] = {
+_WRONG_KEYS: Mapping[str, Callable[[Platform], str]] = {
     "no key": lambda _: "",
     "an invented key": lambda _: invented_key(),
     "the session of the customer": lambda system: system.log_in(system.customer)["access_token"],
@@ -50,85 +50,112 @@ _KEYS: Mapping[str, Callable[[Platform], str]] = {
 
 
 def with_wrong_keys(world: World, table: Any) -> InvalidRequests:
-    """At every address of every instance: for the model of the scenario, or for one that nobody has deployed."""
+    """Try each wrong API key in the step's table on every route of every gateway pod.
+
+    The requests name the scenario's model, or a nonexistent one if none is running.
+    """
     system = platform_of(world)
-    keys = {name: _KEYS[name](system) for name in mistakes_of(table, _KEYS)}
+    keys = {name: _WRONG_KEYS[name](system) for name in mistakes_of(table, _WRONG_KEYS)}
     model = next(iter(orders.running(system)), Work(MODEL, system.unique()))
     if model.key:
-        checks.demand_worked(asking.everywhere(system, model))  # so each instance has it in mind
+        checks.demand_worked(asking.everywhere(system, model))  # so that every pod has the route cached
         checks.allow(world, checks.CORRECTED, lambda: not_accepted(asking.everywhere(system, model)))
-    changes, tried = stored.watch(system), list[InvalidRequest]()
+    changes = stored.watch(system)
+    attempts: list[InvalidRequest] = []
     for name, key in keys.items():
-        calls = [question(model, key=key), question(model, key=key, asked=_SIDE_DOOR), bearing(key, "GET /v1/models")]
-        opened = "a key opened a model of another project" if "project" in name else f"a model answered with {name}"
-        for answer in system.everywhere(GATEWAY, calls):
-            told = "a side door of the gateway needs no key" if answer.path in _SIDE_DOOR else opened
-            listing = answer.method == "GET" and "project" in name  # a valid key may list what it opens
-            tried.append(Searched(name, answer, told, model.name) if listing else InvalidRequest(name, answer, told))
-    return attempted(world, "A question without the right key", tried, changes)
+        requests = [
+            question(model, key=key),
+            question(model, key=key, route=_NATIVE_ROUTE),
+            bearing(key, "GET /v1/models"),
+        ]
+        is_valid_key = "project" in name
+        for response in system.everywhere(GATEWAY, requests):
+            if response.path in _NATIVE_ROUTE:
+                consequence = "the gateway's /inference route needs no API key"
+            elif is_valid_key:
+                consequence = "an API key gave access to another project's model"
+            else:
+                consequence = f"the gateway accepted a request with {name}"
+            if response.method == "GET" and is_valid_key:  # it may list its own project's models
+                attempts.append(Searched(name, response, consequence, model.name))
+            else:
+                attempts.append(InvalidRequest(name, response, consequence))
+    return attempted(world, "A question without the right key", attempts, changes)
 
 
-def _other_than(**changes: Any) -> Callable[[Work], HttpRequest]:
-    def call(model: Work) -> HttpRequest:
-        good = question(model)
-        return replace(good, body={name: value for name, value in (good.body | changes).items() if value is not None})
+def _request_with_fields(**changes: Any) -> Callable[[Work], HttpRequest]:
+    """Return a builder of inference requests with these body fields replaced. None leaves a field out."""
 
-    return call
+    def build_request(model: Work) -> HttpRequest:
+        valid_request = question(model)
+        body = {name: value for name, value in (valid_request.body | changes).items() if value is not None}
+        return replace(valid_request, body=body)
 
-
-def _unreadable(model: Work) -> HttpRequest:
-    good = question(model)
-    return replace(good, body='{"model": "', headers={**good.headers, "Content-Type": "application/json"})
+    return build_request
 
 
-# -> the question that has it, and what its refusal must say.
+def _malformed_request(model: Work) -> HttpRequest:
+    """Build an inference request whose body is truncated JSON."""
+    valid_request = question(model)
+    return replace(
+        valid_request, body='{"model": "', headers={**valid_request.headers, "Content-Type": "application/json"}
+    )
+
+
+# Table cell -> the builder of the invalid request, and the text that the error response must contain.
 _MISTAKES: Mapping[str, tuple[Callable[[Work], HttpRequest], str]] = {
-    "an unknown model": (_other_than(model="nobody-has-deployed-this"), "model_not_found"),
-    "no model": (_other_than(model=None), "names no model"),
-    "text that cannot be read": (_unreadable, "cannot be read"),
-    "too much text": (lambda model: question(model, "a" * _LARGEST), "too_large"),
+    "an unknown model": (_request_with_fields(model="nobody-has-deployed-this"), "model_not_found"),
+    "no model": (_request_with_fields(model=None), "names no model"),
+    "text that cannot be read": (_malformed_request, "cannot be read"),
+    "too much text": (lambda model: question(model, "a" * _MAX_BODY_BYTES), "too_large"),
     "a question that makes the model fail": (lambda model: question(model, FAILING), "model_error"),
     "a question that the model never answers": (lambda model: question(model, HANGING), "model_timeout"),
 }
 
 
 def with_mistakes(world: World, table: Any) -> InvalidRequests:
-    """Each of the table, and a good one right after it."""
+    """Send one invalid inference request for each mistake in the step's table, each followed by a valid one."""
     demand_open(world.installation.profile, "refusal_codes")
-    system, tried = platform_of(world), []
-    model, changes = orders.the_model(system), stored.watch(system)
+    system = platform_of(world)
+    model = orders.the_model(system)
+    changes = stored.watch(system)
+    attempts = []
     for name in mistakes_of(table, _MISTAKES):
-        make, named = _MISTAKES[name]
-        answer = system.service(GATEWAY).ask(make(model), ANSWER_S)
-        tried.append(Mistaken(name, answer, f"an error was reported as a success: {name}", named))
+        build_request, expected_text = _MISTAKES[name]
+        response = system.service(GATEWAY).ask(build_request(model), ANSWER_S)
+        attempts.append(Mistaken(name, response, f"an error was reported as a success: {name}", expected_text))
         asking.ask(system, model)
-    return attempted(world, "A question that cannot be answered", tried, changes)
+    return attempted(world, "A question that cannot be answered", attempts, changes)
 
 
-def _withdraw(end: Callable[[Platform, str], float], system: Platform) -> None:
-    """A second key of the model's project ends, after every instance of the gateway has let it in."""
+def _invalidate_new_key(invalidate: Callable[[Platform, str], float], system: Platform) -> None:
+    """Create a second API key for the model, check that every gateway pod accepts it, and then invalidate it."""
     model = orders.the_model(system)
     key = system.new_key(model.customer)
-    ask = partial(asking.everywhere, system, model, key["key"])
-    checks.demand_worked(ask())
-    system.world.things.put(Withdrawn("A question with that key", ask, end(system, key["id"]), _STILL))
+    use_key = partial(asking.everywhere, system, model, key["key"])
+    checks.demand_worked(use_key())
+    invalid_since = invalidate(system, key["id"])
+    system.world.things.put(Withdrawn("A question with the old key", use_key, invalid_since, _STILL_ACCEPTED))
     checks.allow(system.world, checks.OTHER_KEY, lambda: not_accepted(asking.everywhere(system, model)))
 
 
-def _revoked(system: Platform, key: str) -> float:
-    begun = time.monotonic()
-    system.do(system.customer, f"DELETE /credentials/{key}")
-    return begun
+def _revoke_key(system: Platform, key_id: str) -> float:
+    """Revoke an API key, and return the monotonic time of the request."""
+    revoked_at = time.monotonic()
+    system.do(system.customer, f"DELETE /credentials/{key_id}")
+    return revoked_at
 
 
-def _expired(system: Platform, key: str) -> float:
-    ending = "UPDATE credential SET expires_at = now() + make_interval(secs => %s) WHERE id = %s"
-    system.meddler(OF_APPLICATION).ask(system.database.leader_address, ending, [_EXPIRING_S, key])
-    checks.await_moment(system.world, end := time.monotonic() + _EXPIRING_S)
-    return end
+def _expire_key(system: Platform, key_id: str) -> float:
+    """Shorten an API key's lifetime in the database, wait for its expiry, and return that monotonic time."""
+    statement = "UPDATE credential SET expires_at = now() + make_interval(secs => %s) WHERE id = %s"
+    system.meddler(OF_APPLICATION).ask(system.database.leader_address, statement, [_KEY_LIFETIME_S, key_id])
+    expires_at = time.monotonic() + _KEY_LIFETIME_S
+    checks.await_moment(system.world, expires_at)
+    return expires_at
 
 
 DEEDS = {
-    "revokes an access key": partial(_withdraw, _revoked),
-    "lets an access key expire": partial(_withdraw, _expired),
+    "revokes an access key": partial(_invalidate_new_key, _revoke_key),
+    "lets an access key expire": partial(_invalidate_new_key, _expire_key),
 }

@@ -1,1 +1,1 @@
-"""What operators order, and what becomes of it: clusters, models in the cloud, deployed models."""
+"""Checks of the workflows that add clusters and cloud models and deploy models. The features call them "the work"."""

@@ -1,4 +1,4 @@
-"""Messages of progress that come again, late, or cannot be read; and whether every genuine one has arrived."""
+"""Sends duplicate, late and malformed progress messages, and checks that all genuine ones arrive."""
 
 from __future__ import annotations
 
@@ -18,126 +18,149 @@ from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.rejections import InvalidRequests
 
 PROGRESS, USAGE, MAILS, SET_ASIDE = "budAppMessages", "budMetricsInferences", "budNotifyMessages", "poisonMessages"
-_LATEST = "500"  # entries of a stream: some minutes of everybody's work
-_HANDLED_S = 15.0  # seconds until a message is handled, also if it has to come three times
-_ARRIVED = "SELECT event_id, event, status FROM workflow_event WHERE workflow_id = %s"
+_MAX_ENTRIES = "500"  # several minutes of messages from all scenarios
+_HANDLING_TIMEOUT_S = 15.0  # enough for three deliveries
+_RECEIVED_EVENTS_SQL = "SELECT event_id, event, status FROM workflow_event WHERE workflow_id = %s"
 
 
 def latest(system: Platform, topic: str) -> list[str]:
-    """The messages of a topic, the newest first."""
+    """Return the recent messages in a topic's Redis stream as JSON texts, the newest first."""
     demand_open(system.profile, "redis_streams")
-    entries = system.in_cache(["XREVRANGE", topic, "+", "-", "COUNT", _LATEST])[0]
+    entries = system.in_cache(["XREVRANGE", topic, "+", "-", "COUNT", _MAX_ENTRIES])[0]
     return [dict(zip(fields[::2], fields[1::2], strict=True)).get("data", "") for _, fields in entries]
 
 
-def _send(system: Platform, texts: Iterable[str]) -> None:
+def _publish(system: Platform, texts: Iterable[str]) -> None:
+    """Append these raw messages to the Redis stream of progress messages."""
     demand_open(system.profile, "redis_streams")
     system.in_cache(*(["XADD", PROGRESS, "*", "data", text] for text in texts))
 
 
-def told(workflow: str, event: str, status: str, **result: Any) -> dict[str, Any]:
-    """A message as the cluster service sends it, under an id of its own."""
+def told(workflow_id: str, event: str, status: str, **result: Any) -> dict[str, Any]:
+    """Build a progress message in the cluster service's format, with a new id."""
     content = {"title": event, "message": "Sent by the acceptance tests", "status": status, "result": result}
     payload = {
         "category": "internal",
         "event": event,
-        "workflow_id": workflow,
+        "workflow_id": workflow_id,
         "source": "budcluster",
         "content": content,
     }
     return {"id": str(uuid.uuid4()), "data": {"notification_type": "event", "payload": payload}}
 
 
-def ending(workflow: str, status: str) -> dict[str, Any]:
-    """The last message of a model or a cluster, with everything that it needs to count."""
-    made = {"id": str(uuid.uuid4()), "url": "http://127.0.0.1:1", "namespace": "nowhere"}
-    return told(workflow, "results", status, steps={}, cpu_count=1, total_nodes=1, available_nodes=1, **made)
+def ending(workflow_id: str, status: str) -> dict[str, Any]:
+    """Build a workflow's final message, with all the fields that the application needs for a model or a cluster."""
+    outputs = {"id": str(uuid.uuid4()), "url": "http://127.0.0.1:1", "namespace": "nowhere"}
+    return told(workflow_id, "results", status, steps={}, cpu_count=1, total_nodes=1, available_nodes=1, **outputs)
 
 
-def _earlier(system: Platform, work: Work) -> list[dict[str, Any]]:
-    """The newest first; each with its old id, and with a new one, which only the order of the states can stop."""
-    found = [json.loads(text) for text in latest(system, PROGRESS) if work.id in text]
-    if not found:
-        raise Unknown("no message of the work is found that could be sent again")
-    return [one | {"id": name} for one in found for name in (one["id"], str(uuid.uuid4()))]
+def _build_replays(system: Platform, workflow: Work) -> list[dict[str, Any]]:
+    """Return the workflow's past messages, the newest first, each once with its old id and once with a new one.
+
+    A new id gets past deduplication, so the application has to notice that the state is outdated.
+    """
+    originals = [json.loads(text) for text in latest(system, PROGRESS) if workflow.id in text]
+    if not originals:
+        raise Unknown("the Redis stream has no progress message of this workflow to replay")
+    replays = []
+    for message in originals:
+        replays.append(message)
+        replays.append(message | {"id": str(uuid.uuid4())})
+    return replays
 
 
-def _deliver(make: Callable[[Platform, Work], list[dict[str, Any]]]) -> Callable[[Platform], None]:
+def _delivery_action(build_messages: Callable[[Platform, Work], list[dict[str, Any]]]) -> Callable[[Platform], None]:
+    """Return an action that publishes outdated messages about the current workflow, and waits until they arrive."""
+
     def deliver(system: Platform) -> None:
-        (work,) = progress.the_work(system)
-        sent, watched = make(system, work), stored.watch(system)
-        _send(system, [json.dumps(one) for one in sent])
+        (workflow,) = progress.the_work(system)
+        sent = build_messages(system, workflow)
+        changes = stored.watch(system)
+        _publish(system, [json.dumps(message) for message in sent])
 
-        def look(_: Deadline) -> list[str]:
-            return sorted({one["id"] for one in sent} - {row["event_id"] for row in system.rows(_ARRIVED, work.id)})
+        def find_unhandled_ids(_: Deadline) -> list[str]:
+            handled = {row["event_id"] for row in system.rows(_RECEIVED_EVENTS_SQL, workflow.id)}
+            return sorted({message["id"] for message in sent} - handled)
 
-        def changes() -> list[str]:
-            return [f"something finished or still in use was changed; {text}" for text in watched()]
+        def describe_changes() -> list[str]:
+            return [f"something finished or still in use was changed; {change}" for change in changes()]
 
+        all_handled = nothing_wrong("every message is handled")
+        reason = "The application must receive the test messages"
         try:
-            system.world.eventually(look, nothing_wrong("all handled"), _HANDLED_S, "Messages must arrive", pause=often)
+            system.world.eventually(find_unhandled_ids, all_handled, _HANDLING_TIMEOUT_S, reason, pause=often)
         except Broken as broken:
-            raise Unknown(broken.explanation) from broken  # what has not arrived cannot have been passed over
-        system.world.things.put(InvalidRequests("A message that does not count", (), changes))
+            raise Unknown(broken.explanation) from broken  # a message that never arrived proves nothing
+        system.world.things.put(InvalidRequests("An outdated message", (), describe_changes))
 
     return deliver
 
 
 @dataclass(frozen=True, slots=True)
 class Unreadable:
-    """A message that nobody can make sense of."""
+    """The unique text by which the scenario's malformed messages can be found."""
 
     mark: str
 
 
-def _unreadable(system: Platform) -> None:
-    """It speaks of the work, so that it could do harm."""
-    (work,) = progress.the_work(system)
-    mark, changes = system.unique(), stored.watch(system)
-    _send(system, map(json.dumps, [told(work.id, "results", f"{mark}?"), {"id": mark, "data": '{"payl'}]))
+def _publish_malformed(system: Platform) -> None:
+    """Publish two malformed messages. One names the current workflow, so that mishandling it would change data."""
+    (workflow,) = progress.the_work(system)
+    mark = system.unique()
+    changes = stored.watch(system)
+    invalid_status = told(workflow.id, "results", f"{mark}?")
+    truncated_json = {"id": mark, "data": '{"payl'}
+    _publish(system, [json.dumps(invalid_status), json.dumps(truncated_json)])
     system.world.things.put(Unreadable(mark))
     system.world.things.put(InvalidRequests("An unreadable message", (), changes))
 
 
 MESSAGES: Mapping[str, Callable[[Platform], None]] = {
-    "all earlier progress messages again, the newest first": _deliver(_earlier),
-    "a late message that the work has succeeded": _deliver(lambda _, work: [ending(work.id, progress.COMPLETED)]),
-    "all earlier progress messages again, and then a message that the work has failed": _deliver(
-        lambda system, work: [*_earlier(system, work), ending(work.id, progress.FAILED)]
+    "all earlier progress messages again, the newest first": _delivery_action(_build_replays),
+    "a late message that the work has succeeded": _delivery_action(
+        lambda _, workflow: [ending(workflow.id, progress.COMPLETED)]
     ),
-    "two unreadable messages": _unreadable,
+    "all earlier progress messages again, and then a message that the work has failed": _delivery_action(
+        lambda system, workflow: [*_build_replays(system, workflow), ending(workflow.id, progress.FAILED)]
+    ),
+    "two unreadable messages": _publish_malformed,
 }
 
 
 def not_set_aside(system: Platform, sent: Unreadable) -> list[str]:
-    """Unless both are where somebody can look at them."""
-    aside = sum(sent.mark in text for text in latest(system, SET_ASIDE))
-    return [] if aside >= 2 else [f"{aside} of the two are among those that were set aside"]
+    """Return a problem unless both malformed messages are in the dead-letter topic."""
+    count = sum(sent.mark in text for text in latest(system, SET_ASIDE))
+    return [] if count >= 2 else [f"the dead-letter topic has {count} of the 2 malformed messages"]
 
 
 def demand_set_aside(world: World, limit: float) -> None:
-    """Raises Broken unless the unreadable messages are set aside in time."""
-    system, sent = platform_of(world), world.things.get(Unreadable)
-    reason = "An unreadable message was not set aside"
-    world.eventually(lambda _: not_set_aside(system, sent), nothing_wrong("both set aside"), limit, reason)
+    """Raise Broken unless the malformed messages reach the dead-letter topic within `limit` seconds."""
+    system = platform_of(world)
+    sent = world.things.get(Unreadable)
+    both_arrived = nothing_wrong("both messages in the dead-letter topic")
+    reason = "An unreadable message was not set aside for inspection"
+    world.eventually(lambda _: not_set_aside(system, sent), both_arrived, limit, reason)
 
 
 def missing(system: Platform) -> list[str]:
-    """The messages of the work that the application has not stored, and work that it does not show as completed."""
-    (work,) = progress.the_work(system)
-    there = {(row["event"], row["status"]) for row in system.rows(_ARRIVED, work.id)}
-    due = [
-        *((step, status) for step in progress.STEPS[work.kind] for status in ("STARTED", "COMPLETED")),
-        ("results", "COMPLETED"),
-    ]
-    progress.look_at(system, [work])
-    found = [f"a message was lost: {step} {status}" for step, status in due if (step, status) not in there]
-    return found + ([] if work.now.status == progress.DONE else [f"the work is {work.now}"])
+    """Describe each progress message that the application has not stored, and the workflow if it is not completed."""
+    (workflow,) = progress.the_work(system)
+    received = {(row["event"], row["status"]) for row in system.rows(_RECEIVED_EVENTS_SQL, workflow.id)}
+    expected = []
+    for step in progress.STEPS[workflow.kind]:
+        expected += [(step, "STARTED"), (step, "COMPLETED")]
+    expected.append(("results", "COMPLETED"))
+    progress.look_at(system, [workflow])
+    problems = [f"a message was lost: {step} {status}" for step, status in expected if (step, status) not in received]
+    if workflow.now.status != progress.DONE:
+        problems.append(f"the workflow's state is {workflow.now}")
+    return problems
 
 
 def demand_all_arrived(world: World, limit: float) -> None:
-    """Raises Broken unless every step is there so many seconds after the failure has ended."""
+    """Raise Broken unless the application has every progress message within `limit` seconds after the fault ends."""
     system = platform_of(world)
     troubles.sit_out(world)
-    reason = f"Not every step was reported {limit:g} s after the failure"
+    reason = f"Not every step of the workflow was reported within {limit:g} s after the failure ended"
     world.eventually(lambda _: missing(system), nothing_wrong("every message of every step"), limit, reason)

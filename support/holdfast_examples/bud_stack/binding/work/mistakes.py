@@ -1,4 +1,4 @@
-"""Forms with a mistake, each in a step that would be good without it."""
+"""Sends steps of the deployment and cluster forms that each have exactly one invalid value."""
 
 from __future__ import annotations
 
@@ -19,39 +19,42 @@ from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 
 ACCEPTED = "invalid input was accepted"
-Mistake = tuple[Callable[[Platform, Work], HttpRequest], str]  # the step that has it, and what its refusal must name
+# The builder of the invalid request, and the text that the error response must contain.
+Mistake = tuple[Callable[[Platform, Work], HttpRequest], str]
 
 
-def _wish(named: str, **wrong: Any) -> Mistake:
-    return lambda system, work: forms.wishing(system, work, **wrong), named
+def _invalid_setting(expected_text: str, **invalid_fields: Any) -> Mistake:
+    """Define an invalid request for the deployment form's settings, and the text that its error must contain."""
+    return lambda system, workflow: forms.wishing(system, workflow, **invalid_fields), expected_text
 
 
-def _cluster_away(system: Platform, work: Work) -> HttpRequest:
+def _select_unavailable_cluster(system: Platform, workflow: Work) -> HttpRequest:
+    """Make the scenario's cluster unavailable to the platform, and build the request that selects it anyway."""
     troubles.lock_out(system.world)
     troubles.demand_shown(system.world, troubles.STATES["the cluster is shown as not available"], progress.USUAL_S)
-    return forms.choosing(system, work, forms.shown_cluster(system, orders.the_cluster(system))["cluster_id"])
+    return forms.choosing(system, workflow, forms.shown_cluster(system, orders.the_cluster(system))["cluster_id"])
 
 
 # Each number is just beyond what the platform allows.
-_OF_MODELS: Mapping[str, Mistake] = {
+_MODEL_MISTAKES: Mapping[str, Mistake] = {
     "a name that is taken": (
-        lambda system, work: forms.wishing(system, work, name=orders.the_model(system).name.upper()),
+        lambda system, workflow: forms.wishing(system, workflow, name=orders.the_model(system).name.upper()),
         "name_taken",
     ),
-    "an empty name": _wish("endpoint_name", name=""),
-    "a name with a slash": _wish("endpoint_name", name="one/two"),
-    "a name of 101 characters": _wish("endpoint_name", name="a" * 101),
-    "no users": _wish("concurrent_requests", users=0),
-    "an expected answer length over the limit": _wish("avg_sequence_length", avg_sequence_length=200_001),
-    "an expected question length below zero": _wish("avg_context_length", avg_context_length=-1),
-    "a speed target of over a minute until the first word": _wish("ttft", ttft=[1, 60_001]),
-    "a speed target of over 1000 words a second": _wish(
+    "an empty name": _invalid_setting("endpoint_name", name=""),
+    "a name with a slash": _invalid_setting("endpoint_name", name="one/two"),
+    "a name of 101 characters": _invalid_setting("endpoint_name", name="a" * 101),
+    "no users": _invalid_setting("concurrent_requests", users=0),
+    "an expected answer length over the limit": _invalid_setting("avg_sequence_length", avg_sequence_length=200_001),
+    "an expected question length below zero": _invalid_setting("avg_context_length", avg_context_length=-1),
+    "a speed target of over a minute until the first word": _invalid_setting("ttft", ttft=[1, 60_001]),
+    "a speed target of over 1000 words a second": _invalid_setting(
         "per_session_tokens_per_sec", per_session_tokens_per_sec=[0, 1001]
     ),
-    "a speed target of over ten minutes for a whole answer": _wish("e2e_latency", e2e_latency=[0, 601]),
-    "a cluster that is not available": (_cluster_away, "cluster_unavailable"),
+    "a speed target of over ten minutes for a whole answer": _invalid_setting("e2e_latency", e2e_latency=[0, 601]),
+    "a cluster that is not available": (_select_unavailable_cluster, "cluster_unavailable"),
     "a step that the form does not have": (
-        lambda system, work: system.by(system.operator, forms.DEPLOYING, forms.step(work, 7)),  # it has six
+        lambda system, workflow: system.by(system.operator, forms.DEPLOYING, forms.step(workflow, 7)),  # it has six
         "step_number",
     ),
 }
@@ -66,69 +69,83 @@ _FORMERLY = {
 }
 
 
-def _good_file() -> str:
-    """Nobody will open it."""
+def _valid_kubeconfig() -> str:
+    """Return a well-formed kubeconfig for a made-up cluster, to which the platform will never connect."""
     return targets.access_file("https://cluster.example.com", "models", "", secrets.token_hex(16))
 
 
-def _file(named: str, text: str | None = None, name: str = "cluster.yaml", without: str = "") -> Mistake:
-    def step(system: Platform, work: Work) -> HttpRequest:
-        rest = {key: value for key, value in yaml.safe_load(_good_file()).items() if key != without}
-        return forms.giving_access(system, work, yaml.safe_dump(rest) if text is None else text, name)
+def _invalid_kubeconfig(
+    expected_text: str, text: str | None = None, name: str = "cluster.yaml", without: str = ""
+) -> Mistake:
+    """Define an invalid kubeconfig upload, and the text that its error must contain.
 
-    return step, named
+    The file's content is `text`, or else a valid kubeconfig that lacks the top-level key `without`.
+    """
+
+    def build_request(system: Platform, workflow: Work) -> HttpRequest:
+        kubeconfig = {key: value for key, value in yaml.safe_load(_valid_kubeconfig()).items() if key != without}
+        return forms.giving_access(system, workflow, yaml.safe_dump(kubeconfig) if text is None else text, name)
+
+    return build_request, expected_text
 
 
-_OF_CLUSTERS: Mapping[str, Mistake] = {
-    "an access file that cannot be read": _file("cannot be read", "{ not: [closed"),
-    "an empty access file": _file("is empty", ""),
-    "an access file that names no cluster": _file("names no cluster", without="clusters"),
-    "an access file that names no user": _file("names no user", without="users"),
-    "a file of another kind": _file("another ending", name="cluster.pdf"),
+_CLUSTER_MISTAKES: Mapping[str, Mistake] = {
+    "an access file that cannot be read": _invalid_kubeconfig("cannot be read", "{ not: [closed"),
+    "an empty access file": _invalid_kubeconfig("is empty", ""),
+    "an access file that names no cluster": _invalid_kubeconfig("names no cluster", without="clusters"),
+    "an access file that names no user": _invalid_kubeconfig("names no user", without="users"),
+    "a file of another kind": _invalid_kubeconfig("another ending", name="cluster.pdf"),
 }
 
 
-def _try(system: Platform, work: Work, known: Mapping[str, Mistake], table: Any, good: HttpRequest) -> InvalidRequests:
-    calls = {name: known[name][0](system, work) for name in mistakes_of(reworded(table, _FORMERLY), known)}
-    changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
-    tried = [
-        Mistaken(name, answer, f"{ACCEPTED}: {name}", known[name][1])
-        for name, answer in zip(calls, answers, strict=True)
+def _send_invalid_steps(
+    system: Platform, workflow: Work, mistakes: Mapping[str, Mistake], table: Any, valid_request: HttpRequest
+) -> InvalidRequests:
+    """Send the invalid form step for each mistake in the table. Keep `valid_request` for a later step to send."""
+    requests = {name: mistakes[name][0](system, workflow) for name in mistakes_of(reworded(table, _FORMERLY), mistakes)}
+    changes = stored.watch(system)
+    responses = system.ask_all(list(requests.values()), 1)
+    attempts = [
+        Mistaken(name, response, f"{ACCEPTED}: {name}", mistakes[name][1])
+        for name, response in zip(requests, responses, strict=True)
     ]
-    checks.allow(system.world, checks.CORRECTED, lambda: not_accepted([system.ask(good)]))
-    return attempted(system.world, "A form with a mistake", tried, changes)
+    checks.allow(system.world, checks.CORRECTED, lambda: not_accepted([system.ask(valid_request)]))
+    return attempted(system.world, "A form with a mistake", attempts, changes)
 
 
 def in_model_form(world: World, table: Any) -> InvalidRequests:
-    """Each mistake of the table, in the same form."""
+    """Start a deployment form, and send one invalid request for each mistake in the step's table."""
     demand_open(world.installation.profile, "refusal_codes")
     system = platform_of(world)
-    work = forms.begin_model(system, system.customer)
-    return _try(system, work, _OF_MODELS, table, forms.wishing(system, work))
+    workflow = forms.begin_model(system, system.customer)
+    return _send_invalid_steps(system, workflow, _MODEL_MISTAKES, table, forms.wishing(system, workflow))
 
 
 def in_cluster_form(world: World, table: Any) -> InvalidRequests:
-    """Each mistake of the table, in the same form."""
+    """Start a cluster form, and send one invalid request for each mistake in the step's table."""
     system = platform_of(world)
-    work = forms.begin_cluster(system)
-    return _try(system, work, _OF_CLUSTERS, table, forms.giving_access(system, work, _good_file()))
+    workflow = forms.begin_cluster(system)
+    return _send_invalid_steps(
+        system, workflow, _CLUSTER_MISTAKES, table, forms.giving_access(system, workflow, _valid_kubeconfig())
+    )
 
 
 def go_on_as_stranger(system: Platform) -> None:
-    """Another customer sends the next step of a form."""
-    work = forms.begin_model(system, system.customer, by=system.customer)
-    call, changes = system.by(system.new_customer(), forms.DEPLOYING, forms.step(work, 2)), stored.watch(system)
-    tried = InvalidRequest(
-        "the step", system.ask(call), "a stranger could read or change what belongs to another customer"
-    )
-    attempted(system.world, "The step of a stranger", [tried], changes)
-    own = system.by(system.customer, forms.DEPLOYING, forms.step(work, 2))
-    checks.allow(system.world, checks.OWNER, lambda: not_accepted([system.ask(own)]))
+    """Have the customer start a deployment form, and another customer try to send its next step."""
+    workflow = forms.begin_model(system, system.customer, by=system.customer)
+    request = system.by(system.new_customer(), forms.DEPLOYING, forms.step(workflow, 2))
+    changes = stored.watch(system)
+    consequence = "a stranger could read or change what belongs to another customer"
+    attempt = InvalidRequest("the stranger's request", system.ask(request), consequence)
+    attempted(system.world, "Continuing another customer's form", [attempt], changes)
+    owner_request = system.by(system.customer, forms.DEPLOYING, forms.step(workflow, 2))
+    checks.allow(system.world, checks.OWNER, lambda: not_accepted([system.ask(owner_request)]))
 
 
 def choose_anyway(system: Platform) -> InvalidRequests:
-    """The operator chooses the cluster for another model, however it is."""
-    work, cluster = forms.begin_model(system, system.customer), forms.shown_cluster(system, orders.the_cluster(system))
-    system.surely(forms.wishing(system, work))
-    answer = system.ask(forms.choosing(system, work, cluster["cluster_id"]))
-    return InvalidRequests("Choosing the cluster", [InvalidRequest("the choice", answer)])
+    """Have the operator select the scenario's cluster for a new deployment, even if it is unavailable."""
+    workflow = forms.begin_model(system, system.customer)
+    cluster = forms.shown_cluster(system, orders.the_cluster(system))
+    system.surely(forms.wishing(system, workflow))
+    response = system.ask(forms.choosing(system, workflow, cluster["cluster_id"]))
+    return InvalidRequests("Choosing the cluster", [InvalidRequest("the choice of cluster", response)])

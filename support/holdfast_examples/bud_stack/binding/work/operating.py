@@ -1,4 +1,4 @@
-"""What operators do with the work: start it, start it twice, cancel it, remove what it has made."""
+"""The operator's actions: starting and cancelling workflows, and removing what they have created."""
 
 from __future__ import annotations
 
@@ -16,112 +16,134 @@ from holdfast_examples.bud_stack.binding.work import forms, orders, progress, wi
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 
 Deed = Callable[[Platform], object]
-SWALLOWED = "a failure never reached the workflow: the order was accepted"
+SWALLOWED = "a failure never reached the workflow: the request was accepted"
 SAME_NAME = "two requests at the same moment both got the same name"
 
 
-def _start(order: orders.Order, system: Platform) -> None:
-    forms.press(system, order(system))
+def _start_workflows(fill_forms: orders.Order, system: Platform) -> None:
+    """Fill in the forms and submit them, without waiting for the workflows to finish."""
+    forms.press(system, fill_forms(system))
 
 
-def _press(times: int, system: Platform) -> None:
-    answers = forms.press(system, progress.the_work(system), times)
-    system.world.things.put(RequestBatch("Starting the work", answers))
-    system.world.things.put(
-        InvalidRequests("Starting the work", [InvalidRequest("it", one, SWALLOWED) for one in answers])
-    )
+def _submit_current_forms(times: int, system: Platform) -> None:
+    """Submit the prepared forms `times` times concurrently, and keep the responses for the Then steps."""
+    responses = forms.press(system, progress.the_work(system), times)
+    attempts = [InvalidRequest("the submission", response, SWALLOWED) for response in responses]
+    system.world.things.put(RequestBatch("Starting the workflow", responses))
+    system.world.things.put(InvalidRequests("Starting the workflow", attempts))
 
 
-def _choose_again(system: Platform) -> None:
-    (work,) = progress.the_work(system)
-    changes, answer = stored.watch(system), system.ask(forms.choosing(system, work, work.entered["cluster_id"]))
-    attempted(system.world, "Choosing the cluster", [InvalidRequest("the choice", answer, SWALLOWED)], changes)
+def _select_cluster_again(system: Platform) -> None:
+    """Repeat the form step that selects the cluster, and keep the response for the Then steps."""
+    (workflow,) = progress.the_work(system)
+    changes = stored.watch(system)
+    response = system.ask(forms.choosing(system, workflow, workflow.entered["cluster_id"]))
+    attempt = InvalidRequest("the choice of cluster", response, SWALLOWED)
+    attempted(system.world, "Choosing the cluster", [attempt], changes)
 
 
-def cancel(system: Platform, who: Person | None = None) -> None:
-    """The work is cancelled by the operator, or by somebody else."""
-    (work,) = progress.the_work(system)
-    call = system.by(who or system.operator, forms.CANCELLING[work.kind], {"workflow_id": work.id})
-    # While it goes on it changes by itself, and there is no time to lose.
-    changes, begun = stored.watch(system) if work.now.status != progress.GOING else None, time.monotonic()
-    attempt = InvalidRequests("The cancellation", [InvalidRequest("the cancellation", answer := system.ask(call))])
+def cancel(system: Platform, person: Person | None = None) -> None:
+    """Try to cancel the current workflow as this person, by default the operator."""
+    (workflow,) = progress.the_work(system)
+    request = system.by(person or system.operator, forms.CANCELLING[workflow.kind], {"workflow_id": workflow.id})
+    # A running workflow gets no snapshot: its data changes anyway, and it could finish in the meantime.
+    changes = stored.watch(system) if workflow.now.status != progress.GOING else None
+    requested_at = time.monotonic()
+    response = system.ask(request)
+    attempt = InvalidRequests("The cancellation", [InvalidRequest("the cancellation", response)])
     system.world.things.put(replace(attempt, changes=changes) if changes else attempt)
-    if answer.status == 200:
-        work.changed, work.cancelled = begun, True
+    if response.status == 200:
+        workflow.changed = requested_at
+        workflow.cancelled = True
 
 
-def _remove(system: Platform) -> None:
-    """Every instance of the gateway has served it before, and so has it in mind."""
-    deployed = orders.the_model(system)
-    ask = partial(asking.everywhere, system, deployed)
-    checks.demand_worked(ask())
-    forms.press(system, [removal := forms.for_removal(system, deployed)])
-    deployed.removed, still = True, "the gateway still accepts a removed model or a revoked key"
-    system.world.things.put(Withdrawn("A question to the removed model", ask, removal.changed, still))
+def _remove_model(system: Platform) -> None:
+    """Start the removal of the deployed model, after every gateway pod has served it and so has its route cached."""
+    deployment = orders.the_model(system)
+    query_model = partial(asking.everywhere, system, deployment)
+    checks.demand_worked(query_model())
+    removal = forms.for_removal(system, deployment)
+    forms.press(system, [removal])
+    deployment.removed = True
+    consequence = "the gateway still accepts a removed model or a revoked key"
+    system.world.things.put(Withdrawn("A question to the removed model", query_model, removal.changed, consequence))
 
 
-def _remove_again(system: Platform) -> None:
+def _remove_model_again(system: Platform) -> None:
+    """Wait for the model's removal to complete, and then request it a second time."""
     progress.complete(system, progress.the_work(system))
-    changes, answer = stored.watch(system), system.ask(progress.the_work(system)[0].button)
-    attempted(system.world, "A second removal", [InvalidRequest("a second removal", answer)], changes)
+    changes = stored.watch(system)
+    response = system.ask(progress.the_work(system)[0].button)
+    attempted(system.world, "A second removal", [InvalidRequest("a second removal", response)], changes)
 
 
-def _remove_used(system: Platform) -> None:
-    deployed, operator = orders.the_model(system), system.operator
-    cluster, model = orders.the_cluster(system).made["cluster_id"], deployed.entered["model_id"]
+def _remove_resources_in_use(system: Platform) -> None:
+    """Try to remove the cluster, the catalogue entry and the project that a running model depends on."""
+    deployment = orders.the_model(system)
+    operator = system.operator
+    cluster = orders.the_cluster(system).made["cluster_id"]
+    model = deployment.entered["model_id"]
     removals = {
         "cluster": (f"POST /clusters/{cluster}/delete-workflow", f"GET /clusters/{cluster}"),
         "model": (f"DELETE /models/{model}", f"GET /models/{model}"),
-        "project": tuple(f"{verb} /projects/{deployed.entered['project_id']}" for verb in ("DELETE", "GET")),
+        "project": tuple(f"{verb} /projects/{deployment.entered['project_id']}" for verb in ("DELETE", "GET")),
     }
-    calls, changes = [system.by(operator, removing) for removing, _ in removals.values()], stored.watch(system)
-    tried = [
-        InvalidRequest(
-            f"removing the {what}", answer, f"something finished or still in use was changed: the {what} was removed"
-        )
-        for what, answer in zip(removals, system.ask_all(calls, 1), strict=True)
-    ]
-    attempted(system.world, "Removing what is in use", tried, changes)
+    requests = [system.by(operator, removal_route) for removal_route, _ in removals.values()]
+    changes = stored.watch(system)
+    attempts = []
+    for resource, response in zip(removals, system.ask_all(requests, 1), strict=True):
+        consequence = f"something finished or still in use was changed: the {resource} was removed"
+        attempts.append(InvalidRequest(f"removing the {resource}", response, consequence))
+    attempted(system.world, "Removing what is in use", attempts, changes)
 
-    def afterwards() -> Sequence[str]:
-        orders.set_up(system, [forms.for_removal(system, deployed)])
-        if refused := not_accepted(answers := system.ask_all(calls, 1)):
-            return refused
-        going = Work(
-            "cluster_deletion", "", answers[0].json_field("workflow_id"), pressed=answers[:1], changed=time.monotonic()
-        )
-        progress.complete(system, [going])
-        looks = system.ask_all([system.by(operator, looking) for _, looking in removals.values()])
-        found = [f"{one.path} is still answered {one.status}" for one in looks if one.status != 404]
-        return [*found, *witnesses.remains(system, orders.the_cluster(system))]
+    def check_once_unused() -> Sequence[str]:
+        """Remove the deployed model, repeat the three removals, and return the problems."""
+        orders.set_up(system, [forms.for_removal(system, deployment)])
+        responses = system.ask_all(requests, 1)
+        if problems := not_accepted(responses):
+            return problems
+        workflow_id = responses[0].json_field("workflow_id")
+        cluster_removal = Work("cluster_deletion", "", workflow_id, pressed=responses[:1], changed=time.monotonic())
+        progress.complete(system, [cluster_removal])
+        reads = system.ask_all([system.by(operator, read_route) for _, read_route in removals.values()])
+        problems = [f"{read.path} returned {read.status} instead of 404" for read in reads if read.status != 404]
+        return [*problems, *witnesses.remains(system, orders.the_cluster(system))]
 
-    checks.allow(system.world, checks.UNUSED, afterwards)
+    checks.allow(system.world, checks.UNUSED, check_once_unused)
 
 
-def _race(fill: Callable[[Platform, str], Work], system: Platform) -> None:
-    """Two forms with one name, started at the same moment; whoever wins is the work."""
+def _race_for_name(fill_form: Callable[[Platform, str], Work], system: Platform) -> None:
+    """Submit two forms with the same name concurrently. The accepted one becomes the current workflow."""
     name = system.unique()
-    answers = forms.press(system, both := [fill(system, name), fill(system, name)])
-    system.current = [work for work in both if work.pressed[0].status == 200]
-    system.world.things.put(Race(answers, system.reason(reasons.TAKEN.text), SAME_NAME))
+    both = [fill_form(system, name), fill_form(system, name)]
+    responses = forms.press(system, both)
+    system.current = [workflow for workflow in both if workflow.pressed[0].status == 200]
+    system.world.things.put(Race(responses, system.reason(reasons.TAKEN.text), SAME_NAME))
 
 
-def _named_model(system: Platform, name: str) -> Work:
+def _fill_named_model_form(system: Platform, name: str) -> Work:
+    """Fill in the form that deploys the default model under this name, without submitting it."""
     return forms.for_model(system, system.customer, orders.the_cluster(system), name=name)
 
 
 DEEDS: Mapping[str, Deed] = {
-    **{f"deploys {what}": partial(_start, order) for what, order in orders.MODELS.items()},
-    **{f"adds {what}": partial(_start, order) for what, order in orders.OTHERS.items()},
-    "deploys two models under one name at the same moment": partial(_race, _named_model),
+    **{
+        f"deploys {description}": partial(_start_workflows, fill_forms)
+        for description, fill_forms in orders.MODELS.items()
+    },
+    **{
+        f"adds {description}": partial(_start_workflows, fill_forms)
+        for description, fill_forms in orders.OTHERS.items()
+    },
+    "deploys two models under one name at the same moment": partial(_race_for_name, _fill_named_model_form),
     "adds two cloud models under one name at the same moment": partial(
-        _race, lambda system, name: forms.for_cloud_model(system, name=name)
+        _race_for_name, lambda system, name: forms.for_cloud_model(system, name=name)
     ),
-    "presses the button": partial(_press, 1),
-    "presses the button twice": partial(_press, 2),
-    "chooses the cluster again": _choose_again,
+    "presses the button": partial(_submit_current_forms, 1),
+    "presses the button twice": partial(_submit_current_forms, 2),
+    "chooses the cluster again": _select_cluster_again,
     "cancels the work": cancel,
-    "removes the model": _remove,
-    "removes the model again": _remove_again,
-    "tries to remove the model's cluster, project and entry in the catalogue": _remove_used,
+    "removes the model": _remove_model,
+    "removes the model again": _remove_model_again,
+    "tries to remove the model's cluster, project and entry in the catalogue": _remove_resources_in_use,
 }

@@ -1,4 +1,4 @@
-"""What operators can order, in the words of the features, and what scenarios find there when they begin."""
+"""The clusters and models that a feature can name, and the functions that set them up for a scenario."""
 
 from __future__ import annotations
 
@@ -11,92 +11,108 @@ from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, progress, targets
 from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, MODEL, ORDINARY
 
-Order = Callable[[Platform], Sequence[Work]]  # fills in the forms
+Order = Callable[[Platform], Sequence[Work]]  # fills in forms, and returns the unsubmitted workflows
 
-_NOWHERE = "https://127.0.0.1:1"  # whoever asks there is refused at once
-_SPARE = "bud/echo-spare"  # of one scenario alone, which removes it from the catalogue
-SLOW = "bud/echo-slow"  # answers one question at a time
+_UNREACHABLE_SERVER = "https://127.0.0.1:1"  # refuses connections at once
+_SPARE_MODEL = "bud/echo-spare"  # reserved for the scenario that removes it from the catalogue
+SLOW = "bud/echo-slow"  # serves one request at a time
 
 
-def set_up(system: Platform, works: Sequence[Work]) -> Sequence[Work]:
-    """Starts what the scenario builds on, and waits for it. Raises Broken when it is not completed."""
-    forms.press(system, works)
-    progress.complete(system, works)
-    return works
+def set_up(system: Platform, workflows: Sequence[Work]) -> Sequence[Work]:
+    """Submit the workflows, and wait for them. Raise Broken unless all of them complete."""
+    forms.press(system, workflows)
+    progress.complete(system, workflows)
+    return workflows
 
 
 def add_cluster(system: Platform) -> Work:
-    """One more."""
+    """Create a test cluster, add it to the platform, and return the completed workflow."""
     return set_up(system, [forms.for_cluster(system, targets.make(system))])[0]
 
 
 def the_cluster(system: Platform) -> Work:
-    """The first that was ordered, as soon as it is available; a new one when there is none."""
-    added = next((work for work in system.ordered if work.kind == CLUSTER), None) or add_cluster(system)
-    progress.complete(system, [added])
-    return added
+    """Return the workflow of the scenario's first cluster, once it is complete. Add a cluster if there is none."""
+    onboarding = next((workflow for workflow in system.ordered if workflow.kind == CLUSTER), None) or add_cluster(
+        system
+    )
+    progress.complete(system, [onboarding])
+    return onboarding
 
 
 def the_model(system: Platform) -> Work:
-    """The first that was ordered, as soon as it runs. Raises Unknown when there is none."""
-    deployed = next((work for work in system.ordered if work.kind == MODEL), None)
-    if deployed is None:
+    """Return the workflow of the scenario's first model, once it is complete. Raise Unknown if there is none."""
+    deployment = next((workflow for workflow in system.ordered if workflow.kind == MODEL), None)
+    if deployment is None:
         raise Unknown("no step has deployed a model yet")
-    progress.complete(system, [deployed])
-    return deployed
+    progress.complete(system, [deployment])
+    return deployment
 
 
 def running(system: Platform) -> list[Work]:
-    """Every model of the scenario that was completed, and not removed since."""
-    return [one for one in system.ordered if one.kind == MODEL and one.now.status == progress.DONE and not one.removed]
+    """Return the workflows of the models that the scenario has deployed and not removed."""
+    return [
+        workflow
+        for workflow in system.ordered
+        if workflow.kind == MODEL and workflow.now.status == progress.DONE and not workflow.removed
+    ]
 
 
 def add_neighbour(system: Platform) -> None:
-    """Another model, of another customer, on a cluster of its own."""
+    """Deploy a different model for a new customer on a new cluster. Later steps still refer to the first model."""
     first = the_model(system)
     set_up(system, [forms.for_model(system, system.new_customer(), add_cluster(system), "bud/echo-other")])
     system.current = [first]
 
 
-def _models(uri: str = ORDINARY, users: Sequence[int] = (1,)) -> Order:
-    """One for each of these numbers of users."""
-    return lambda system: [forms.for_model(system, system.customer, the_cluster(system), uri, one) for one in users]
+def _model_forms(uri: str = ORDINARY, users: Sequence[int] = (1,)) -> Order:
+    """Return a function that fills in one deployment form for each number of concurrent users in `users`."""
+    return lambda system: [forms.for_model(system, system.customer, the_cluster(system), uri, count) for count in users]
 
 
-def _unused_model(system: Platform) -> Sequence[Work]:
-    """Raises Unknown when somebody does use it."""
-    using = "SELECT e.name FROM endpoint e JOIN model ON model.id = model_id WHERE uri = %s AND e.status <> 'deleted'"
-    if others := system.rows(using, _SPARE):
-        raise Unknown(f"{others[0]['name']} uses {_SPARE}; what a killed run has left goes when it is ten minutes old")
-    return _models(_SPARE)(system)
+def _fill_spare_model_form(system: Platform) -> Sequence[Work]:
+    """Fill in the deployment form for the spare model. Raise Unknown if another deployment already uses that model."""
+    query = "SELECT e.name FROM endpoint e JOIN model ON model.id = model_id WHERE uri = %s AND e.status <> 'deleted'"
+    if deployments := system.rows(query, _SPARE_MODEL):
+        raise Unknown(
+            f"this scenario needs {_SPARE_MODEL} to be unused, but {deployments[0]['name']} uses it. "
+            "If a killed run left that deployment, a later run removes it once it is ten minutes old"
+        )
+    return _model_forms(_SPARE_MODEL)(system)
 
 
-def _cluster(file: Callable[[targets.Target], str] = targets.Target.access_file) -> Order:
-    return lambda system: [forms.for_cluster(system, target := targets.make(system), file(target))]
+def _cluster_form(build_kubeconfig: Callable[[targets.Target], str] = targets.Target.access_file) -> Order:
+    """Return a function that creates a test cluster, and fills in the form that adds it with the given kubeconfig."""
+
+    def fill_form(system: Platform) -> Sequence[Work]:
+        target = targets.make(system)
+        return [forms.for_cluster(system, target, build_kubeconfig(target))]
+
+    return fill_form
 
 
-def _without_a_right(system: Platform) -> Sequence[Work]:
+def _fill_restricted_cluster_form(system: Platform) -> Sequence[Work]:
+    """Fill in the form for a cluster in which the platform lacks the RBAC verb "delete"."""
     return [forms.for_cluster(system, targets.make(system, verbs=["get", "list", "create", "patch"]))]
 
 
 MODELS: Mapping[str, Order] = {
-    "a model": _models(),
-    "a model for eight users": _models(users=[8]),  # each instance serves four
-    "a model that nobody else uses": _unused_model,
-    "a model that starts slowly": _models("bud/echo-late"),
-    "a damaged model": _models("bud/echo-damaged"),
-    "a model that crashes": _models("bud/echo-crash"),
-    "a model that never gets ready": _models("bud/echo-never-ready"),
-    "a model that only answers with errors": _models("bud/echo-mute"),
-    "five models at the same moment": _models(users=[1] * 5),
-    "a slow model twice, for one user and for two users": _models(SLOW, [1, 2]),
+    "a model": _model_forms(),
+    "a model for eight users": _model_forms(users=[8]),  # each pod serves four
+    "a model that nobody else uses": _fill_spare_model_form,
+    "a model that starts slowly": _model_forms("bud/echo-late"),
+    "a damaged model": _model_forms("bud/echo-damaged"),
+    "a model that crashes": _model_forms("bud/echo-crash"),
+    "a model that never gets ready": _model_forms("bud/echo-never-ready"),
+    "a model that only answers with errors": _model_forms("bud/echo-mute"),
+    "five models at the same moment": _model_forms(users=[1] * 5),
+    "a slow model twice, for one user and for two users": _model_forms(SLOW, [1, 2]),
 }
 OTHERS: Mapping[str, Order] = {
     "a cloud model": lambda system: [forms.for_cloud_model(system)],
     "a cloud model of unknown origin": lambda system: [forms.for_cloud_model(system, "nobody")],
-    "a cluster": _cluster(),
-    "a cluster that cannot be reached": _cluster(lambda target: target.access_file(server=_NOWHERE)),
-    "a cluster with a wrong credential": _cluster(lambda target: target.access_file(token=secrets.token_hex(16))),
-    "a cluster that grants too few rights": _without_a_right,
+    "a cluster": _cluster_form(),
+    "a cluster that cannot be reached": _cluster_form(lambda target: target.access_file(server=_UNREACHABLE_SERVER)),
+    "a cluster with a wrong credential": _cluster_form(lambda target: target.access_file(token=secrets.token_hex(16))),
+    "a cluster that grants too few rights": _fill_restricted_cluster_form,
     "a cluster for the second time": lambda system: [forms.for_cluster(system, the_cluster(system).target)],
 }

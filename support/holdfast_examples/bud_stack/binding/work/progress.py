@@ -1,4 +1,4 @@
-"""Following the work as an operator does, and what its progress must look like."""
+"""Polls workflows as an operator would, and checks the progress that they report."""
 
 from __future__ import annotations
 
@@ -30,25 +30,25 @@ STEPS = {
 }
 GOING, DONE, LOST = "in_progress", "completed", "failed"  # of a workflow
 COMPLETED, FAILED, TERMINATED = "COMPLETED", "FAILED", "TERMINATED"  # of a step
-USUAL_S = 60.0  # seconds in which any work is promised to end, well or not
+USUAL_S = 60.0  # every workflow is promised to complete or fail within this time
 ENGINE_PORT = 8000
-_RANKS = {"": 0, "STARTED": 1, "RUNNING": 2}  # every end is above them
+_STATUS_RANKS = {"": 0, "STARTED": 1, "RUNNING": 2}  # every final status ranks above these
 
-# How far the work may have come, in the words of the features.
+# Wording in the features -> whether a workflow has reached that point.
 MILESTONES: Mapping[str, Callable[[Sight], bool]] = {
-    "its first step": lambda seen: bool(seen.steps),
-    "the start of the model": lambda seen: "verify_deployment_status" in seen.steps,
-    "the clean-up": lambda seen: FAILED in seen.steps.values(),
+    "its first step": lambda snapshot: bool(snapshot.steps),
+    "the start of the model": lambda snapshot: "verify_deployment_status" in snapshot.steps,
+    "the clean-up": lambda snapshot: FAILED in snapshot.steps.values(),
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """Why work ends badly: what its reason says, at which step, and how that one ends."""
+    """An expected failure of a workflow."""
 
-    words: str
-    step: str | None = ""  # empty: any; None: the work has no steps
-    end: str = FAILED
+    words: str  # text that the reported reason must contain
+    step: str | None = ""  # the step that fails; "" for any step, or None if the workflow has no steps
+    end: str = FAILED  # that step's final status
 
 
 CAUSES = {
@@ -66,170 +66,210 @@ CAUSES = {
 
 
 def the_work(system: Platform) -> Sequence[Work]:
-    """What was ordered last. Raises Unknown when nothing was."""
+    """Return the most recently prepared or submitted workflows. Raise Unknown if there are none."""
     if not system.current:
-        raise Unknown("no step has ordered anything yet")
+        raise Unknown("no earlier step has started a workflow")
     return system.current
 
 
-def _is_offered(system: Platform, work: Work) -> bool:
-    """Whether people could choose the cluster, or the gateway knows the model."""
-    if work.kind == CLUSTER:
+def _is_offered(system: Platform, workflow: Work) -> bool:
+    """Return whether users can already see the workflow's result: the cluster in the list, or the model in
+    the gateway.
+    """
+    if workflow.kind == CLUSTER:
         return any(
-            one["name"] == work.name for one in system.listed(system.operator, "/clusters/clusters?", "clusters")
+            cluster["name"] == workflow.name
+            for cluster in system.listed(system.operator, "/clusters/clusters?", "clusters")
         )
-    answer = system.service(GATEWAY).ask(bearing(work.key["key"], "GET /v1/models"))
-    if answer.status != 200:
-        raise Unknown(f"the gateway does not say what a key opens: {answer}")
-    return work.name in answer.text
+    response = system.service(GATEWAY).ask(bearing(workflow.key["key"], "GET /v1/models"))
+    if response.status != 200:
+        raise Unknown(f"the gateway did not list the models for an API key: {response}")
+    return workflow.name in response.text
 
 
-def look_at(system: Platform, works: Sequence[Work], *, closely: bool = False) -> None:
-    """Once at each that goes on. `closely`: also whether it is offered too early. Raises Unknown without an answer."""
-    going = [work for work in works if work.now.status == GOING]
-    offered = {work: _is_offered(system, work) for work in going if closely and work.kind in STEPS}
-    answers = system.ask_all([system.by(system.operator, f"GET /workflows/{work.id}") for work in going])
-    for work, answer in zip(going, answers, strict=True):
-        work.see(answer)
-        if answer.status == 200 and work in offered and STEPS[work.kind][-1] not in work.now.steps:
-            work.early = bool(work.early) or offered[work]
+def look_at(system: Platform, workflows: Sequence[Work], *, check_offered: bool = False) -> None:
+    """Fetch and record the state of each running workflow once. Raise Unknown if a request fails.
+
+    With `check_offered`, also record whether users can see its cluster or model before the last step.
+    """
+    running = [workflow for workflow in workflows if workflow.now.status == GOING]
+    offered = {
+        workflow: _is_offered(system, workflow) for workflow in running if check_offered and workflow.kind in STEPS
+    }
+    responses = system.ask_all([system.by(system.operator, f"GET /workflows/{workflow.id}") for workflow in running])
+    for workflow, response in zip(running, responses, strict=True):
+        workflow.see(response)
+        if response.status == 200 and workflow in offered and STEPS[workflow.kind][-1] not in workflow.now.steps:
+            workflow.early = bool(workflow.early) or offered[workflow]
     for action in system.meanwhile:
         action()
-    if going and (wrong := not_accepted(answers)):
-        raise Unknown(wrong[0])
+    if running and (problems := not_accepted(responses)):
+        raise Unknown(problems[0])
 
 
 def follow(
     system: Platform,
-    works: Sequence[Work],
+    workflows: Sequence[Work],
     within: float,
     reason: str,
     until: Callable[[Sight], bool] = lambda _: False,
     *,
-    closely: bool = False,
+    check_offered: bool = False,
 ) -> None:
-    """Until each has ended, or has come so far. Raises Broken when one has not in time."""
+    """Poll until each workflow has ended or satisfies `until`. After `within` seconds, raise Broken with `reason`."""
 
-    def look(_: Deadline) -> list[str]:
-        look_at(system, works, closely=closely)
-        return [f"it is {work.now}" for work in works if work.now.status == GOING and not until(work.now)]
+    def describe_unfinished(_: Deadline) -> list[str]:
+        look_at(system, workflows, check_offered=check_offered)
+        states = [workflow.now for workflow in workflows]
+        return [f"the workflow's state is {state}" for state in states if state.status == GOING and not until(state)]
 
-    if any(work.now.status == GOING for work in works):
-        system.world.eventually(look, nothing_wrong("work that goes on to its end"), within, reason, pause=often)
+    if any(workflow.now.status == GOING for workflow in workflows):
+        has_advanced = nothing_wrong("the workflow reaches the awaited step or ends")
+        system.world.eventually(describe_unfinished, has_advanced, within, reason, pause=often)
 
 
-def _demand_started(works: Sequence[Work]) -> None:
-    refused = [work for work in works if all(one.status != 200 for one in work.pressed)]
-    found = [text for work in refused for text in not_accepted(work.pressed)]
-    expect(found, nothing_wrong("an order that is accepted"), "The work was not even begun")
+def _assert_started(workflows: Sequence[Work]) -> None:
+    """Raise Broken unless the platform has accepted a submission of each workflow."""
+    problems = []
+    for workflow in workflows:
+        if all(response.status != 200 for response in workflow.pressed):
+            problems += not_accepted(workflow.pressed)
+    expect(problems, nothing_wrong("the submitted form is accepted"), "The platform did not start the workflow")
 
 
 def await_milestone(world: World, reached: Callable[[Sight], bool]) -> None:
-    """Raises Broken when the work does not come so far, and Unknown when it is over already."""
+    """Wait until the current workflows reach a milestone. Raise Broken on a timeout, and Unknown if one has ended."""
     system = platform_of(world)
-    _demand_started(works := the_work(system))
-    follow(system, works, USUAL_S, "The work does not go on", reached)
-    if over := [work for work in works if work.now.status != GOING]:
-        raise Unknown(f"the work was over before anything could happen to it: {over[0].now}")
+    workflows = the_work(system)
+    _assert_started(workflows)
+    follow(system, workflows, USUAL_S, f"The workflow did not reach the expected step within {USUAL_S:g} s", reached)
+    if finished := [workflow for workflow in workflows if workflow.now.status != GOING]:
+        raise Unknown(f"the workflow ended before the scenario could interrupt it: {finished[0].now}")
 
 
-def counts(system: Platform, work: Work) -> dict[str, int]:
-    """How many questions each instance of a model says that it was asked. Raises Unknown when one does not say."""
-    pods = work.target.instances(work.name)
-    told = {pod.name: system.observer.ask_http(f"http://{pod.ip}:{ENGINE_PORT}/calls") for pod in pods}
-    if silent := [name for name, answer in told.items() if answer.status != 200]:
-        raise Unknown(f"{', '.join(silent)} does not say how many questions it was asked")
-    return {name: int(answer.json()["total"]) for name, answer in told.items()}
+def counts(system: Platform, workflow: Work) -> dict[str, int]:
+    """Return the request counter of each ready pod of a deployed model. Raise Unknown if one cannot be read."""
+    pods = workflow.target.instances(workflow.name)
+    responses = {pod.name: system.observer.ask_http(f"http://{pod.ip}:{ENGINE_PORT}/calls") for pod in pods}
+    if silent := [name for name, response in responses.items() if response.status != 200]:
+        raise Unknown(f"the request counter of {', '.join(silent)} could not be read")
+    return {name: int(response.json()["total"]) for name, response in responses.items()}
 
 
-def complete(system: Platform, works: Sequence[Work], limit: float = USUAL_S, *, closely: bool = False) -> None:
-    """Raises Broken unless each is completed so many seconds after it was started."""
-    _demand_started(works)
-    reason = f"The work was not completed within {limit:g} s"
-    follow(system, works, left(limit, min(work.changed for work in works)), reason, closely=closely)
-    found = [f"it is {work.now}" for work in works if work.now.status != DONE]
-    expect(found, nothing_wrong("work that is completed"), reason)
-    for work in (work for work in works if work.kind == MODEL and work.counted is None):
-        work.counted = counts(system, work)
+def complete(
+    system: Platform, workflows: Sequence[Work], limit: float = USUAL_S, *, check_offered: bool = False
+) -> None:
+    """Wait for the workflows. Raise Broken unless all complete within `limit` seconds after their submission."""
+    _assert_started(workflows)
+    reason = f"The workflow was not completed within {limit:g} s"
+    submitted_at = min(workflow.changed for workflow in workflows)
+    follow(system, workflows, left(limit, submitted_at), reason, check_offered=check_offered)
+    problems = [f"the workflow's state is {workflow.now}" for workflow in workflows if workflow.now.status != DONE]
+    expect(problems, nothing_wrong("a completed workflow"), reason)
+    for workflow in workflows:
+        if workflow.kind == MODEL and workflow.counted is None:
+            workflow.counted = counts(system, workflow)
 
 
 def demand_completed(world: World, limit: float) -> None:
-    """The same of what was ordered last."""
+    """Raise Broken unless the current workflows complete within `limit` seconds after their submission."""
     system = platform_of(world)
-    complete(system, the_work(system), limit, closely=True)
+    complete(system, the_work(system), limit, check_offered=True)
 
 
 def demand_failed(world: World, limit: float, cause: Cause) -> None:
-    """Raises Broken unless the work ends as failed, and the operator has seen why in time."""
+    """Raise Broken unless the current workflows fail, and report this cause within `limit` seconds."""
     system = platform_of(world)
-    works = the_work(system)
-    if cause.end == TERMINATED and not all(work.cancelled for work in works):
-        raise Unknown("no cancellation was accepted: the work may have been over when it came")
-    follow(system, works, left(USUAL_S, works[0].changed), "A failure never reached the workflow")
-    for work in works:
-        expect(work, has_failed(cause, limit), "The operator was not told in time why the work has ended")
+    workflows = the_work(system)
+    if cause.end == TERMINATED and not all(workflow.cancelled for workflow in workflows):
+        raise Unknown("the platform accepted no cancellation: the workflow may already have ended")
+    follow(system, workflows, left(USUAL_S, workflows[0].changed), "A failure never reached the workflow")
+    for workflow in workflows:
+        expect(workflow, has_failed(cause, limit), "The operator was not told in time why the workflow failed")
 
 
 def has_failed(cause: Cause, limit: float) -> ComplaintMatcher[Work]:
-    """Matches failed work whose step showed the cause `limit` seconds after it had begun, and was the last one."""
+    """Match a failed workflow whose last step reported this cause within `limit` seconds after the step started."""
+    trigger = "cancellation" if cause.end == TERMINATED else "expected failure"
+    continued = f"the workflow continued after the {trigger}"
 
-    def complaints(work: Work) -> list[str]:
-        end, went_on = work.now, "work went on after the cancellation" if cause.end == TERMINATED else "it went on"
-        if end.status != LOST:
-            return [f"{went_on}: it is {end}"]
-        if cause.words not in end.reason:
-            return [f'its reason is "{end.reason}"']
+    def complaints(workflow: Work) -> list[str]:
+        final = workflow.now
+        if final.status != LOST:
+            return [f"{continued}: its state is {final}"]
+        if cause.words not in final.reason:
+            return [f'the workflow failed for another reason: "{final.reason}"']
         if cause.step is None:
-            return [f"it was shown after {end.at - work.changed:.1f} s"] if end.at - work.changed > limit else []
-        step = cause.step or next((name for name, status in end.steps.items() if status == cause.end), "")
-        if end.steps.get(step) != cause.end or cause.words not in end.said[step]:
-            return [f"{step or 'no step'} is not shown as {cause.end} with the cause: {format_value(end.steps)}"]
-        order = STEPS[work.kind]
-        found = [f"{went_on}: {name} was begun" for name in order[order.index(step) + 1 :] if name in end.steps]
-        begun = max(work.changed, next(one.at for one in work.sights if step in one.steps))
-        took = next(one.at for one in work.sights if one.steps.get(step) == cause.end) - begun
-        return found + ([f"it was shown {took:.1f} s after the step began"] if took > limit else [])
+            delay = final.at - workflow.changed
+            return [f"the failure was reported after {delay:.1f} s"] if delay > limit else []
 
-    return without_complaints(f'failed work that says "{cause.words}" within {limit:g} s', complaints)
+        step = cause.step or next((name for name, status in final.steps.items() if status == cause.end), "")
+        if final.steps.get(step) != cause.end or cause.words not in final.said[step]:
+            subject = f"step {step} is not" if step else "no step is"
+            return [f"{subject} shown as {cause.end} with the cause: {format_value(final.steps)}"]
+        order = STEPS[workflow.kind]
+        later_steps = order[order.index(step) + 1 :]
+        problems = [f"{continued}: step {name} was started" for name in later_steps if name in final.steps]
+        started_at = next(snapshot.at for snapshot in workflow.sights if step in snapshot.steps)
+        ended_at = next(snapshot.at for snapshot in workflow.sights if snapshot.steps.get(step) == cause.end)
+        delay = ended_at - max(workflow.changed, started_at)
+        if delay > limit:
+            problems.append(f"the failure was reported {delay:.1f} s after the step started")
+        return problems
+
+    return without_complaints(f'a failed workflow that reports "{cause.words}" within {limit:g} s', complaints)
 
 
-def _backwards(before: Sight, after: Sight) -> Iterator[str]:
-    for name, was in before.steps.items():
-        now = after.steps.get(name, "")
-        if now != was and _RANKS.get(now, len(_RANKS)) <= _RANKS.get(was, len(_RANKS)):
-            yield f"something finished or still in use was changed: {name} went from {was} to {now or 'nothing'}"
+def _find_regressions(before: Sight, after: Sight) -> Iterator[str]:
+    """Describe each step whose status went backwards between two polls, and a remaining time that grew."""
+    final_rank = len(_STATUS_RANKS)
+    for name, old in before.steps.items():
+        new = after.steps.get(name, "")
+        if new != old and _STATUS_RANKS.get(new, final_rank) <= _STATUS_RANKS.get(old, final_rank):
+            yield f"something finished or still in use was changed: {name} went from {old} to {new or 'not started'}"
     if before.eta is not None and after.eta is not None and after.eta > before.eta:
         yield f"the remaining time grew from {before.eta} to {after.eta} minutes"
 
 
 def moves_forward() -> ComplaintMatcher[Work]:
-    """Matches completed work whose steps began in their order, and of which nothing ever went back."""
+    """Match a completed workflow whose steps started in order, and whose progress never went backwards."""
 
-    def complaints(work: Work) -> list[str]:
-        order, end = STEPS[work.kind], work.now
-        if not any(one.status == GOING and one.steps for one in work.sights):
-            raise Unknown("nobody has seen the work while it went on")
-        found = [text for before, after in pairwise(work.sights) for text in _backwards(before, after)]
-        found += [f"{name} is {end.steps.get(name, 'not shown')}" for name in order if end.steps.get(name) != COMPLETED]
-        gaps = [list(one.steps) for one in work.sights if list(one.steps) != list(order[: len(one.steps)])]
-        found += [f"steps were shown out of their order: {', '.join(gaps[0])}"] if gaps else []
-        return found + ([f"{end.eta} minutes are to go at the end"] if end.eta != 0 else [])
+    def complaints(workflow: Work) -> list[str]:
+        order = STEPS[workflow.kind]
+        final = workflow.now
+        if not any(snapshot.status == GOING and snapshot.steps for snapshot in workflow.sights):
+            raise Unknown("holdfast never polled the workflow while a step was running")
+        problems: list[str] = []
+        for before, after in pairwise(workflow.sights):
+            problems += _find_regressions(before, after)
+        for name in order:
+            status = final.steps.get(name, "not shown")
+            if status != COMPLETED:
+                problems.append(f"at the end, step {name} is {status}")
+        for snapshot in workflow.sights:
+            started = tuple(snapshot.steps)
+            if started != order[: len(started)]:
+                problems.append(f"steps were reported out of order: {', '.join(started)}")
+                break
+        if final.eta != 0:
+            problems.append(f"at the end, the remaining time is {final.eta} minutes instead of 0")
+        return problems
 
-    return without_complaints("every step in its order, and nothing that goes back", complaints)
+    return without_complaints("all steps in order, and progress that never goes backwards", complaints)
 
 
 def was_not_offered_early() -> ComplaintMatcher[Work]:
-    """Matches work of which nobody could make use before its last step."""
+    """Match a workflow whose cluster or model was not visible to users before its last step."""
 
-    def complaints(work: Work) -> list[str]:
-        if work.early is None:
-            raise Unknown("nobody has looked before the last step whether it was offered")
-        return [f"{work.name} was offered before its last step had begun"] if work.early else []
+    def complaints(workflow: Work) -> list[str]:
+        if workflow.early is None:
+            raise Unknown("the workflow reached its last step before holdfast had checked what users can see")
+        return [f"{workflow.name} was offered before the workflow's last step had started"] if workflow.early else []
 
     return without_complaints("not offered before the last step", complaints)
 
 
 def demand_of_each(world: World, matcher: ComplaintMatcher[Work], reason: str) -> None:
-    """Raises Broken unless all that was ordered last is like this."""
-    for work in the_work(platform_of(world)):
-        expect(work, matcher, reason)
+    """Raise Broken with the headline `reason` unless each of the current workflows satisfies the matcher."""
+    for workflow in the_work(platform_of(world)):
+        expect(workflow, matcher, reason)

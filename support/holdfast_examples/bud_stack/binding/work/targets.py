@@ -1,4 +1,4 @@
-"""Clusters for the platform: each is a namespace with a quota, and an access file that opens nothing else.
+"""Test clusters for the platform: each is a namespace with a ResourceQuota, and a kubeconfig that is limited to it.
 
 Uses holdfast's internal modules to make namespaces that holdfast removes after a killed run, and to read and kill their
 pods.
@@ -25,49 +25,54 @@ from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.settings import Own
 from holdfast_examples.common.binding.doors import demand_open
 
-MARK, MODEL = "bud-cluster-config", "bud.dev/endpoint"  # the ConfigMap of the platform, and the label with a name
+MARK = "bud-cluster-config"  # the ConfigMap that the platform creates in each of its clusters
+MODEL = "bud.dev/endpoint"  # the label that holds a deployed model's name
 OBJECTS = ("deployments", "services", "configmaps")  # of a deployed model
 SERVER = "https://kubernetes.default.svc"
 USUAL_PODS = 8
-_ROOM = {"requests.cpu": "200m", "requests.memory": "512Mi"}  # for so many instances of a usual model
-_NAME, _RBAC = "platform", "rbac.authorization.k8s.io"  # of the account and everything that gives it rights
-_TOKEN_S = 3600  # longer than any scenario
-_MANAGING = ["get", "list", "create", "patch", "delete"]
+_QUOTA = {"requests.cpu": "200m", "requests.memory": "512Mi"}  # enough for eight pods of the default model
+_NAME = "platform"  # of the ServiceAccount, and of its Role and RoleBinding
+_RBAC_API_GROUP = "rbac.authorization.k8s.io"
+_TOKEN_LIFETIME_S = 3600  # longer than any scenario
+_REQUIRED_VERBS = ["get", "list", "create", "patch", "delete"]
 
 
 @dataclass(eq=False)
 class Target:
-    """One of them."""
+    """A temporary namespace that the platform treats as a cluster to deploy models to."""
 
     cluster: Cluster
     namespace: str
-    price: float  # of a core for an hour
+    price: float  # per core-hour
     authority: str = field(repr=False)
     token: str = field(default="", repr=False)
     undo: list[Callable[[], None]] = field(default_factory=list)
 
     def access_file(self, server: str = SERVER, token: str = "") -> str:
-        """The one that opens it, or one that leads elsewhere, or has another credential."""
+        """Return a kubeconfig for this namespace. Pass another server or token to get one that does not work."""
         return access_file(server, self.namespace, self.authority, token or self.token)
 
     def let_in(self) -> None:
-        """The platform has its rights here."""
-        self.cluster.create("rolebindings", _binding("Role", {"name": _NAME}, self.namespace), self.namespace)
+        """Create the RoleBinding that gives the platform access to this namespace."""
+        self.cluster.create("rolebindings", _role_binding("Role", {"name": _NAME}, self.namespace), self.namespace)
 
     def lock_out(self) -> None:
-        """It has them no more."""
+        """Delete the RoleBinding that gives the platform access to this namespace."""
         self.cluster.delete("rolebindings", _NAME, self.namespace)
 
     def listed(self, kind: str, model: str = "") -> list[Json]:
-        """The objects of a kind that belong to the model with this name, or to any."""
+        """Return the Kubernetes objects of this kind that belong to the named model, or by default to any model."""
         return self.cluster.list(kind, self.namespace, f"{MODEL}={model}" if model else MODEL)
 
     def objects(self, model: str = "", kinds: Sequence[str] = OBJECTS) -> list[str]:
-        """The same of several kinds, by name."""
-        return [f"{kind}/{one['metadata']['name']}" for kind in kinds for one in self.listed(kind, model)]
+        """Return "kind/name" for each Kubernetes object of the named model, or by default of any model."""
+        names = []
+        for kind in kinds:
+            names += [f"{kind}/{manifest['metadata']['name']}" for manifest in self.listed(kind, model)]
+        return names
 
     def instances(self, model: str) -> list[Pod]:
-        """Those of a model that are ready and stay."""
+        """Return the model's pods that are ready and not terminating."""
         return [pod for pod in map(read_pod, self.listed("pods", model)) if pod.ready and not pod.leaving]
 
     def prepare_kill(self, pod: Pod, image: str) -> Fault:
@@ -78,24 +83,28 @@ class Target:
         return fault
 
     def marked_as(self) -> str:
-        """The id that the platform has left in it; empty when there is none."""
-        found = self.cluster.list("configmaps", self.namespace, fields=f"metadata.name={MARK}")
-        return str(found[0]["data"]["cluster_id"]) if found else ""
+        """Return the cluster id from the platform's ConfigMap in this namespace, or "" if there is no such
+        ConfigMap.
+        """
+        config_maps = self.cluster.list("configmaps", self.namespace, fields=f"metadata.name={MARK}")
+        return str(config_maps[0]["data"]["cluster_id"]) if config_maps else ""
 
     def quota(self) -> Json:
-        """What it allows and what is used, as the cluster itself says."""
+        """Return the status of the namespace's ResourceQuota, with its `hard` and `used` amounts."""
         return dict(self.cluster.list("resourcequotas", self.namespace)[0].get("status", {}))
 
     def room_for(self, model: Mapping[str, Any]) -> int:
-        """How many more instances of a model of the catalogue it can carry."""
-        quota, cores, memory = self.quota(), f"{model['need_cpu_m']}m", f"{model['need_memory_mi']}Mi"
+        """Return how many more pods of this catalogue model fit into the namespace's quota."""
+        quota = self.quota()
+        cores = f"{model['need_cpu_m']}m"
+        memory = f"{model['need_memory_mi']}Mi"
         free: dict[str, Decimal] = {
-            key: amount(most) - amount(quota["used"][key]) for key, most in quota["hard"].items()
+            key: amount(limit) - amount(quota["used"][key]) for key, limit in quota["hard"].items()
         }
         return int(min(free["requests.cpu"] // amount(cores), free["requests.memory"] // amount(memory), free["pods"]))
 
     def remove(self) -> None:
-        """With everything in it, and the rights that belong to it."""
+        """Delete the namespace, and with it the ClusterRole and ClusterRoleBinding that it owns."""
         for action in self.undo:
             action()
 
@@ -106,15 +115,15 @@ def count_ready(nodes: Iterable[Json]) -> int:
 
 
 def access_file(server: str, namespace: str, authority: str, token: str) -> str:
-    """A kubeconfig."""
-    trusted = base64.b64encode(authority.encode()).decode()
+    """Return a kubeconfig as YAML. `authority` is the CA certificate in PEM format."""
+    ca_data = base64.b64encode(authority.encode()).decode()
     return yaml.safe_dump(
         {
             "apiVersion": "v1",
             "kind": "Config",
             "current-context": _NAME,
             "contexts": [{"name": _NAME, "context": {"cluster": _NAME, "user": _NAME, "namespace": namespace}}],
-            "clusters": [{"name": _NAME, "cluster": {"server": server, "certificate-authority-data": trusted}}],
+            "clusters": [{"name": _NAME, "cluster": {"server": server, "certificate-authority-data": ca_data}}],
             "users": [{"name": _NAME, "user": {"token": token}}],
         }
     )
@@ -132,49 +141,60 @@ class _Owner(Protocol):
     def unique(self) -> str: ...
 
 
-def make(system: _Owner, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequence[str] = _MANAGING) -> Target:
-    """A new one. It is a home of strangers, so whoever looks for what killed runs have left finds it.
+def make(system: _Owner, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequence[str] = _REQUIRED_VERBS) -> Target:
+    """Create a test cluster: a namespace with a quota of `pods`, in which the platform has these RBAC verbs.
 
-    Raises Unknown where the profile does not allow it.
+    It is created like a namespace for probe pods, so the clean-up after a killed run finds it. Raise Unknown if the
+    profile does not allow test clusters.
     """
     installation = system.world.installation
     demand_open(installation.profile, "clusters", "platform_tables")
     if not system.own.clusters:
-        raise Unknown("the profile allows no `clusters`; write @needs.own.clusters above the scenario")
-    cluster, undo = installation.cluster, list[Callable[[], None]]()
+        raise Unknown("this step needs `own.clusters: true` in the profile: tag the scenario with @needs.own.clusters")
+    cluster = installation.cluster
+    undo: list[Callable[[], None]] = []
     if system.world.suite.once.first("remove the clusters of killed runs"):
         remove_left(cluster)
     authority = cluster.get("configmaps", "kube-root-ca.crt", installation.namespace)["data"]["ca.crt"]
-    name = system.unique()  # first: from here on the scenario's clusters are removed at its end
-    home = ProbePods(
+    name = system.unique()  # must come first, because it registers the clean-up that removes the namespace
+    namespace = ProbePods(
         cluster, installation.run, lambda _, action: undo.append(action), installation.profile.observer
     ).namespace()
-    system.targets.append(target := Target(cluster, home, price, authority, undo=undo))
-    priced = {"name": _NAME, "annotations": {"bud.dev/price-per-core-hour": str(price)}}
-    cluster.create("resourcequotas", {"metadata": priced, "spec": {"hard": {**_ROOM, "pods": str(pods)}}}, home)
-    cluster.create("serviceaccounts", {"metadata": {"name": _NAME}}, home)
+    target = Target(cluster, namespace, price, authority, undo=undo)
+    system.targets.append(target)
+    quota_metadata = {"name": _NAME, "annotations": {"bud.dev/price-per-core-hour": str(price)}}
+    cluster.create(
+        "resourcequotas", {"metadata": quota_metadata, "spec": {"hard": {**_QUOTA, "pods": str(pods)}}}, namespace
+    )
+    cluster.create("serviceaccounts", {"metadata": {"name": _NAME}}, namespace)
     rules = [
         {"apiGroups": ["apps"], "resources": ["deployments"], "verbs": list(verbs)},
         {"apiGroups": [""], "resources": ["services", "configmaps"], "verbs": list(verbs)},
         {"apiGroups": [""], "resources": ["pods", "resourcequotas"], "verbs": ["list"]},
     ]
-    cluster.create("roles", {"metadata": {"name": _NAME}, "rules": rules}, home)
+    cluster.create("roles", {"metadata": {"name": _NAME}, "rules": rules}, namespace)
     target.let_in()
-    owner = {"apiVersion": "v1", "kind": "Namespace", "name": home}
-    owned = {"name": name, "ownerReferences": [owner | {"uid": cluster.get("namespaces", home)["metadata"]["uid"]}]}
-    machines = [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["list"]}]
-    cluster.create("clusterroles", {"metadata": owned, "rules": machines})
-    cluster.create("clusterrolebindings", _binding("ClusterRole", owned, home))
-    target.token = cluster.token(_NAME, home, _TOKEN_S)
-    counted, within = nothing_wrong("a quota that counts"), system.world.suite.limits.at_rest
-    reason = "The suite's own cluster must take instances"
+    owner = {"apiVersion": "v1", "kind": "Namespace", "name": namespace}
+    owned_metadata = {
+        "name": name,
+        "ownerReferences": [owner | {"uid": cluster.get("namespaces", namespace)["metadata"]["uid"]}],
+    }
+    node_rules = [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["list"]}]
+    cluster.create("clusterroles", {"metadata": owned_metadata, "rules": node_rules})
+    cluster.create("clusterrolebindings", _role_binding("ClusterRole", owned_metadata, namespace))
+    target.token = cluster.token(_NAME, namespace, _TOKEN_LIFETIME_S)
     system.world.eventually(
-        lambda _: [] if target.quota().get("used") else ["not yet"], counted, within, reason, pause=often
+        lambda _: [] if target.quota().get("used") else ["the ResourceQuota has no `status.used` yet"],
+        nothing_wrong("an active ResourceQuota"),
+        system.world.suite.limits.at_rest,
+        "The test cluster's namespace must become ready for pods",
+        pause=often,
     )
     return target
 
 
-def _binding(kind: str, metadata: Json, namespace: str) -> Json:
+def _role_binding(kind: str, metadata: Json, namespace: str) -> Json:
+    """Return a manifest that binds the platform's ServiceAccount to the Role or ClusterRole named in `metadata`."""
     subject = {"kind": "ServiceAccount", "name": _NAME, "namespace": namespace}
-    role = {"apiGroup": _RBAC, "kind": kind, "name": metadata["name"]}
+    role = {"apiGroup": _RBAC_API_GROUP, "kind": kind, "name": metadata["name"]}
     return {"metadata": metadata, "roleRef": role, "subjects": [subject]}

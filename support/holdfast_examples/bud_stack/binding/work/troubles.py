@@ -1,4 +1,4 @@
-"""What can happen to the work, to a deployed model and to its cluster, and what the platform must make of it."""
+"""Disrupts deployed models and their clusters, and checks how the platform and its workflows recover from faults."""
 
 from __future__ import annotations
 
@@ -11,60 +11,59 @@ from holdfast import Deadline, ScenarioFaults, Unknown, World, expect
 from holdfast_examples.bud_stack.binding.checks import await_moment, left, not_accepted, nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import ANSWER_S, CLUSTER_SERVICE, GATEWAY, Platform, platform_of
 from holdfast_examples.bud_stack.binding.questions import asking
-from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress
 from holdfast_examples.bud_stack.binding.work.forms import CLOUD
 from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.doors import demand_open
 
-_UNANSWERED = {502: "model_error", 504: "model_timeout"}  # how the gateway says that a model has not answered
+_MODEL_ERROR_CODES = {502: "model_error", 504: "model_timeout"}  # the gateway's error codes for a model that is down
 
 
 @dataclass(frozen=True, slots=True)
 class Hit:
-    """When something was last done to a cluster of the scenario, on the suite's clock."""
+    """The monotonic time at which the scenario last disrupted or restored one of its test clusters."""
 
     at: float
-    instance: str = ""  # of a model, if one was killed
+    instance: str = ""  # the name of the model's pod, if one was killed
 
 
 def await_rest(world: World) -> None:
-    """Everything that comes before a fault is done now, so that the fault itself comes at once."""
+    """Run the checks that precede a fault now, so that a later step can inject it without delay."""
     shared_faults.prepare_direct_fault(world)
 
 
 def sit_out(world: World) -> None:
-    """Until what was broken has lasted as long as was said, also where no customer is watching."""
+    """Wait until the active faults have lasted their full duration and ended, even if no traffic is running."""
     faults = ScenarioFaults(world)
     faults.require_injected()
     await_moment(world, max((injection.until for injection in faults.active()), default=0.0))
     faults.wait_for_end()
 
 
-# These happen in a namespace of the scenario's own, which goes with it: there is nothing to guard or to mend.
+# These faults affect only the scenario's temporary namespace, so they need no guards and no janitor.
 
 
 def kill_instance(world: World) -> None:
-    """One of the model's."""
-    deployed = orders.the_model(platform_of(world))
-    if not (pods := deployed.target.instances(deployed.name)):
-        raise Unknown("no instance of the model is ready that could be killed")
-    fault = deployed.target.prepare_kill(pods[0], world.suite.profile.observer.image)
+    """Kill one pod of the scenario's model with SIGKILL."""
+    model = orders.the_model(platform_of(world))
+    if not (pods := model.target.instances(model.name)):
+        raise Unknown("the model has no ready pod to kill")
+    fault = model.target.prepare_kill(pods[0], world.suite.profile.observer.image)
     world.things.put(Hit(time.monotonic(), pods[0].name))
-    fault.inject(deployed.target.cluster)
+    fault.inject(model.target.cluster)
 
 
 def delete_workload(world: World) -> None:
-    """As somebody does who tidies up in the cluster."""
-    deployed = orders.the_model(platform_of(world))
+    """Delete the model's Deployment directly in Kubernetes, without telling the platform."""
+    model = orders.the_model(platform_of(world))
     world.things.put(Hit(time.monotonic()))
-    for one in deployed.target.listed("deployments", deployed.name):
-        deployed.target.cluster.delete("deployments", one["metadata"]["name"], deployed.target.namespace)
-    deployed.removed = True
+    for deployment in model.target.listed("deployments", model.name):
+        model.target.cluster.delete("deployments", deployment["metadata"]["name"], model.target.namespace)
+    model.removed = True
 
 
 def lock_out(world: World) -> None:
-    """The first cluster takes the platform's rights away, until the scenario ends at the latest."""
+    """Revoke the platform's RBAC permissions in the first test cluster, until the scenario ends at the latest."""
     target = orders.the_cluster(platform_of(world)).target
     world.things.put(Hit(time.monotonic()))
     world.register("let the platform into its cluster again", lambda: let_in(world), keepable=False)
@@ -72,136 +71,171 @@ def lock_out(world: World) -> None:
 
 
 def let_in(world: World) -> None:
-    """It gives them back."""
+    """Restore the platform's RBAC permissions in the first test cluster."""
     target = orders.the_cluster(platform_of(world)).target
     world.things.put(Hit(time.monotonic()))
-    target.lock_out()  # they may be there already
+    target.lock_out()  # the RoleBinding may still exist
     target.let_in()
 
 
-def _cluster_is(status: str) -> Callable[[Platform], list[str]]:
+def _cluster_status_check(status: str) -> Callable[[Platform], list[str]]:
+    """Return a check that the API shows the first test cluster with this status, and all others as available."""
+
     def complaints(system: Platform) -> list[str]:
-        first, *others = (forms.shown_cluster(system, one) for one in system.ordered if one.kind == forms.CLUSTER)
-        found = [f"another cluster is {one['status']}" for one in others if one["status"] != "available"]
-        return found + ([] if first["status"] == status else [f"it is {first['status']}"])
+        onboardings = [workflow for workflow in system.ordered if workflow.kind == forms.CLUSTER]
+        first, *others = [forms.shown_cluster(system, onboarding)["status"] for onboarding in onboardings]
+        problems = [f"an unaffected cluster is shown as {other}" for other in others if other != "available"]
+        if first != status:
+            problems.append(f"the cluster is shown as {first} instead of {status}")
+        return problems
 
     return complaints
 
 
-def _model_has_failed(system: Platform) -> list[str]:
-    deployed = orders.the_model(system)
-    shown = system.do(deployed.customer, f"GET /endpoints/{deployed.endpoint}/model-cluster-detail").json_field(
-        "result"
-    )
-    found = [] if shown["status"] == "failure" and shown["reason"] else [f"it is {shown['status']}: {shown['reason']}"]
-    return found + ["the gateway still has its route"] * len(system.of_gateway(f"model_table:{deployed.endpoint}"))
+def _check_model_shown_as_failed(system: Platform) -> list[str]:
+    """Return problems unless the API shows the model as failed with a reason, and the gateway has no route to it."""
+    model = orders.the_model(system)
+    details = system.do(model.customer, f"GET /endpoints/{model.endpoint}/model-cluster-detail").json_field("result")
+    problems = []
+    if details["status"] != "failure" or not details["reason"]:
+        problems.append(f"the model is shown as {details['status']} (reason: {details['reason']})")
+    if system.of_gateway(f"model_table:{model.endpoint}"):
+        problems.append("the gateway still has a route to the model")
+    return problems
 
 
-# What the platform may show, in the words of the features -> what speaks against it.
+# Wording in the features -> a check that returns problems unless the platform shows that state.
 STATES: Mapping[str, Callable[[Platform], list[str]]] = {
-    "the model is shown as failed": _model_has_failed,
-    "the cluster is shown as not available": _cluster_is("not_available"),
-    "the cluster is shown as available": _cluster_is("available"),
+    "the model is shown as failed": _check_model_shown_as_failed,
+    "the cluster is shown as not available": _cluster_status_check("not_available"),
+    "the cluster is shown as available": _cluster_status_check("available"),
 }
 
 
-def demand_shown(world: World, complaints: Callable[[Platform], list[str]], limit: float) -> None:
-    """Raises Broken unless the platform shows it so many seconds after it has happened."""
-    system, within = platform_of(world), left(limit, world.things.get(Hit).at)
+def demand_shown(world: World, check: Callable[[Platform], list[str]], limit: float) -> None:
+    """Raise Broken unless the check finds no problem within `limit` seconds after the last change to a test cluster."""
+    system = platform_of(world)
+    within = left(limit, world.things.get(Hit).at)
     reason = f"The platform does not show within {limit:g} s what has happened in the cluster"
-    world.eventually(lambda _: complaints(system), nothing_wrong("what is so in the cluster"), within, reason)
+    world.eventually(lambda _: check(system), nothing_wrong("the platform shows the real state"), within, reason)
 
 
-def still_down(system: Platform, killed: str) -> list[str]:
-    """Why the model has not answered from another instance. Raises Broken when a customer is not told clearly."""
+def still_down(system: Platform, killed_pod: str) -> list[str]:
+    """Send one inference request, and return problems unless the killed pod is gone and the request succeeds.
+
+    Raise Broken if the request fails without a clear error code.
+    """
     demand_open(system.profile, "refusal_codes")
-    deployed = orders.the_model(system)
-    lives = any(one["metadata"]["name"] == killed for one in deployed.target.listed("pods", deployed.name))
-    (answer,) = system.service(GATEWAY).send_all([asking.question(deployed, "Are you back?")], within=ANSWER_S)
-    clear = answer.status == 200 or _UNANSWERED.get(answer.status, "") == answer.json_field("error.code")
-    expect(
-        [] if clear else [str(answer)], nothing_wrong("an answer or a clear error"), "A customer was not told clearly"
+    model = orders.the_model(system)
+    still_exists = any(pod["metadata"]["name"] == killed_pod for pod in model.target.listed("pods", model.name))
+    (response,) = system.service(GATEWAY).send_all([asking.question(model, "Are you back?")], within=ANSWER_S)
+    is_clear = response.status == 200 or _MODEL_ERROR_CODES.get(response.status, "") == response.json_field(
+        "error.code"
     )
-    return [f"{killed} is still there"] if lives else not_accepted([answer])
+    expect(
+        [] if is_clear else [str(response)],
+        nothing_wrong("a completion or a clear error"),
+        "A customer got no clear error while the model was down",
+    )
+    return [f"the killed pod {killed_pod} still exists"] if still_exists else not_accepted([response])
 
 
 def demand_back(world: World, limit: float) -> None:
-    """Raises Broken unless the model answers again in time, and everybody was told clearly until then."""
-    system, hit = platform_of(world), world.things.get(Hit)
-    reason, back = f"The model did not answer again within {limit:g} s", nothing_wrong("an answer from a new instance")
-    world.eventually(lambda _: still_down(system, hit.instance), back, left(limit, hit.at), reason, pause=often)
+    """Raise Broken unless the model responds within `limit` seconds after the kill, with clear errors until then."""
+    system = platform_of(world)
+    kill = world.things.get(Hit)
+    reason = f"The model did not answer again within {limit:g} s"
+    recovered = nothing_wrong("a response from a new pod")
+    world.eventually(lambda _: still_down(system, kill.instance), recovered, left(limit, kill.at), reason, pause=often)
 
 
 def steps_since(system: Platform, earlier_uids: Collection[str]) -> list[tuple[str, str]]:
-    """Workflow and name of each step that the successor of a lost cluster service has begun, by its log."""
-    pods = [pod for pod in system.parts.ready_pods(CLUSTER_SERVICE) if pod.uid not in earlier_uids]
+    """Return (workflow id, step) for each step that the cluster service's new pods have logged as started."""
+    new_pods = [pod for pod in system.parts.ready_pods(CLUSTER_SERVICE) if pod.uid not in earlier_uids]
     container = system.profile.entry(CLUSTER_SERVICE).container
-    lines = [line for pod in pods for line in system.cluster.logs(system.namespace, pod.name, container).splitlines()]
-    events = [json.loads(line) for line in lines if '"step_started"' in line]
-    return [(one["workflow_id"], one["step"]) for one in events]
+    started = []
+    for pod in new_pods:
+        for line in system.cluster.logs(system.namespace, pod.name, container).splitlines():
+            if '"step_started"' in line:
+                event = json.loads(line)
+                started.append((event["workflow_id"], event["step"]))
+    return started
 
 
-def repeated(begun: Sequence[tuple[str, str]], finished: Mapping[str, Sequence[str]]) -> list[str]:
-    """Which of these steps had been finished before, by their workflows."""
+def repeated(started: Sequence[tuple[str, str]], finished: Mapping[str, Sequence[str]]) -> list[str]:
+    """Describe each started (workflow id, step) that `finished` already lists for that workflow."""
     return [
-        f"{step} was finished, and was begun again" for workflow, step in begun if step in finished.get(workflow, ())
+        f"step {step} was started again after it had finished"
+        for workflow_id, step in started
+        if step in finished.get(workflow_id, ())
     ]
 
 
 def demand_resumed(world: World, limit: float) -> None:
-    """Raises Broken unless another cluster service goes on in time, and begins nothing again that was finished."""
-    system, lost = platform_of(world), shared_faults.latest_deletion(world)
-    (work,) = progress.the_work(system)
-    ends = (progress.COMPLETED, progress.FAILED)
-    finished = {one.id: [name for name, status in one.now.steps.items() if status in ends] for one in system.ordered}
+    """Raise Broken unless a new pod resumes the workflow within `limit` seconds, and repeats no finished step."""
+    system = platform_of(world)
+    deletion = shared_faults.latest_deletion(world)
+    (workflow,) = progress.the_work(system)
+    final_statuses = (progress.COMPLETED, progress.FAILED)
+    finished = {}
+    for submitted in system.ordered:
+        finished[submitted.id] = [name for name, status in submitted.now.steps.items() if status in final_statuses]
+    ended_without_resuming = False
 
-    def look(_: Deadline) -> list[str]:
-        progress.look_at(system, [work])
-        if any(workflow == work.id for workflow, _ in steps_since(system, lost.others)):
+    def check_resumed(_: Deadline) -> list[str]:
+        nonlocal ended_without_resuming
+        progress.look_at(system, [workflow])
+        if any(workflow_id == workflow.id for workflow_id, _ in steps_since(system, deletion.others)):
             return []
-        if work.now.status != progress.GOING:  # without a sight, whoever waits calls it unknown
-            ended.append(work)
-        return ["nobody goes on with it"]
+        if workflow.now.status != progress.GOING:
+            ended_without_resuming = True
+        return ["no new pod has resumed the workflow"]
 
-    ended: list[Work] = []
+    is_resumed = nothing_wrong("a new pod of the cluster service resumes the workflow")
+    reason = f"The workflow was not resumed within {limit:g} s"
     try:
-        world.eventually(
-            look, nothing_wrong("another instance that goes on"), left(limit, lost.at), "The work was left lying"
-        )
+        world.eventually(check_resumed, is_resumed, left(limit, deletion.at), reason)
     except AssertionError as broken:
-        if ended:
-            raise Unknown("the work was over before the cluster service was lost") from broken
+        if ended_without_resuming:
+            raise Unknown("the workflow had ended before the cluster service's pod was stopped") from broken
         raise
-    progress.follow(system, [work], progress.USUAL_S, "The work does not end")
-    found = repeated(steps_since(system, lost.others), finished)
-    expect(found, nothing_wrong("no finished step again"), "Work was done twice after the crash")
+    progress.follow(system, [workflow], progress.USUAL_S, f"The workflow did not end within {progress.USUAL_S:g} s")
+    problems = repeated(steps_since(system, deletion.others), finished)
+    expect(problems, nothing_wrong("no finished step is repeated"), "Work was done twice after the crash")
 
 
 def lost_place(system: Platform) -> list[str]:
-    """Unless the form is where it was, or has failed with the reason."""
-    (work,) = progress.the_work(system)
-    progress.look_at(system, [work])
-    if work.now.status == progress.LOST:
-        return [] if "is away" in work.now.reason else [f'it has failed with the reason "{work.now.reason}"']
-    started = system.rows("SELECT 1 FROM workflow WHERE id = %s AND triggered_at IS NOT NULL", work.id)
-    return [f"it is {work.now}, although nobody works on it"] if started else []
+    """Return a problem unless the current workflow is still unsubmitted, or has failed because a service is down."""
+    (workflow,) = progress.the_work(system)
+    progress.look_at(system, [workflow])
+    state = workflow.now
+    if state.status == progress.LOST:
+        return [] if "is away" in state.reason else [f'the workflow failed for another reason: "{state.reason}"']
+    if system.rows("SELECT 1 FROM workflow WHERE id = %s AND triggered_at IS NOT NULL", workflow.id):
+        return [f"the workflow's state is {state}, although no service is processing it"]
+    return []
 
 
 def going_on(system: Platform) -> list[str]:
-    """What the operator is told who tries again: with the same form, or with a new one where that has failed."""
-    (work,) = progress.the_work(system)
-    progress.look_at(system, [work])
-    if work.kind == CLOUD:
-        work = forms.for_cloud_model(system)
-    elif refused := not_accepted([system.ask(forms.choosing(system, work, work.entered["cluster_id"]))]):
-        return refused
-    return not_accepted(forms.press(system, [work]))
+    """Submit the current form again, and describe any error responses.
+
+    A cloud model gets a new form, because its first workflow has failed.
+    """
+    (workflow,) = progress.the_work(system)
+    progress.look_at(system, [workflow])
+    if workflow.kind == CLOUD:
+        workflow = forms.for_cloud_model(system)
+    elif problems := not_accepted([system.ask(forms.choosing(system, workflow, workflow.entered["cluster_id"]))]):
+        return problems
+    return not_accepted(forms.press(system, [workflow]))
 
 
 def demand_going_on(world: World, limit: float) -> None:
-    """Raises Broken unless the order is accepted in time after the failure, and is then completed."""
+    """Raise Broken unless a retried form is accepted within `limit` seconds after the fault, and its workflow
+    completes.
+    """
     system = platform_of(world)
     ScenarioFaults(world).wait_for_end()
-    reason = f"The operator could not go on within {limit:g} s after the failure"
-    world.eventually(lambda _: going_on(system), nothing_wrong("an order that is accepted"), limit, reason)
+    reason = f"The operator could not continue within {limit:g} s after the failure ended"
+    world.eventually(lambda _: going_on(system), nothing_wrong("the submitted form is accepted"), limit, reason)
     progress.complete(system, progress.the_work(system))

@@ -1,4 +1,4 @@
-"""What databases, cache and clusters say of the work: the platform's own pages are never the only witness."""
+"""Verifies the results of workflows in the databases, Redis and Kubernetes, instead of trusting the API alone."""
 
 from __future__ import annotations
 
@@ -26,208 +26,262 @@ from holdfast_examples.bud_stack.binding.work.targets import count_ready
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.rows import differences
 
-UNKNOWN_THERE = "it is shown as available or running, and the cluster knows nothing of it"
-_ANSWERED_S = 30.0  # seconds until an order whose answer was lost has been sent again, several times over
-_BY_HAND = "added-by-hand"
-_JOBS = """SELECT job.id, function_name AS step FROM job JOIN dbos.workflow_status ON workflow_uuid = job.id::text
+UNKNOWN_THERE = "the platform reports success, but has created nothing in the cluster"
+_ACKNOWLEDGEMENT_TIMEOUT_S = 30.0  # enough for several retries of a request whose response was lost
+_STRAY_DEPLOYMENT = "added-by-hand"
+_JOBS_SQL = """SELECT job.id, function_name AS step FROM job JOIN dbos.workflow_status ON workflow_uuid = job.id::text
   LEFT JOIN dbos.operation_outputs USING (workflow_uuid) WHERE workflow_id = %s"""
 
 
 def in_catalogue(system: Platform, uri: str) -> Mapping[str, Any]:
-    """What the model service says that a model needs and can do."""
-    answer = system.inside(MODEL_SERVICE).ask(system.as_service(HttpRequest("GET", "/model-info/catalogue")))
-    expect(answer, answered(200), "The model service does not tell what it offers")
-    return dict(next(one for one in answer.json_field("models") if one["uri"] == uri))
+    """Return the model service's catalogue entry for a model, with its resource needs and its capacity."""
+    response = system.inside(MODEL_SERVICE).ask(system.as_service(HttpRequest("GET", "/model-info/catalogue")))
+    expect(response, answered(200), "The model service did not return its catalogue")
+    return dict(next(model for model in response.json_field("models") if model["uri"] == uri))
 
 
-def _once(place: str, rows: list[Any], wanted: Mapping[str, Any]) -> list[str]:
+def _check_single_row(source: str, rows: list[Any], expected: Mapping[str, Any]) -> list[str]:
+    """Return problems unless there is exactly one row, with the expected fields. `source` says where it was read."""
     if not rows:
-        return [f"success was announced although nothing was stored yet: it is not in {place}"]
-    twice = [f"it is {len(rows)} times in {place}"] if len(rows) > 1 else []
-    return twice + [f"in {place} {text}" for text in differences(wanted, rows[0], list(wanted))]
+        return [f"the platform reported success before it had stored anything: {source} has no entry"]
+    problems = []
+    if len(rows) > 1:
+        problems.append(f"{source} has {len(rows)} entries instead of 1")
+    problems += [f"in {source}, {difference}" for difference in differences(expected, rows[0], list(expected))]
+    return problems
 
 
-def _cloud_model(system: Platform, work: Work) -> Iterator[str]:
-    shown = system.listed(system.operator, f"/models/?table_source=model&name={work.name}&", "models")
-    rows = system.rows("SELECT * FROM model WHERE name = %s AND status = 'active'", work.name)
-    for place, found in (("the list", [one["model"] for one in shown]), ("the database", rows)):
-        plain = [{**one, "tags": [{key: tag[key] for key in forms.TAGS[0]} for tag in one["tags"]]} for one in found]
-        yield from _once(place, plain, work.entered)
+def _verify_cloud_model(system: Platform, workflow: Work) -> Iterator[str]:
+    """Yield problems unless the API and the database each have the cloud model once, as it was entered."""
+    entries = system.listed(system.operator, f"/models/?table_source=model&name={workflow.name}&", "models")
+    rows = system.rows("SELECT * FROM model WHERE name = %s AND status = 'active'", workflow.name)
+    for source, models in (("the API", [entry["model"] for entry in entries]), ("the database", rows)):
+        comparable = []
+        for model in models:
+            tags = [{"name": tag["name"], "color": tag["color"]} for tag in model["tags"]]
+            comparable.append({**model, "tags": tags})
+        yield from _check_single_row(source, comparable, workflow.entered)
 
 
-def _size(node: Json) -> tuple[str, int, int]:
-    """Name, millicores and MiB."""
-    has = node["status"]["allocatable"]
-    return node["metadata"]["name"], int(amount(has["cpu"]) * 1000), int(amount(has["memory"]) / amount("1Mi"))
+def _node_size(node: Json) -> tuple[str, int, int]:
+    """Return a node's name, its allocatable CPU in millicores, and its allocatable memory in MiB."""
+    allocatable = node["status"]["allocatable"]
+    millicores = int(amount(allocatable["cpu"]) * 1000)
+    memory_mib = int(amount(allocatable["memory"]) / amount("1Mi"))
+    return node["metadata"]["name"], millicores, memory_mib
 
 
-def _cluster(system: Platform, work: Work) -> Iterator[str]:
-    shown, nodes = forms.shown_cluster(system, work), system.cluster.list("nodes")
-    if work.target.marked_as() != shown["cluster_id"]:
-        yield f"{UNKNOWN_THERE}: the platform has left no mark in it"
-    sizes = sorted(map(_size, nodes))
-    real = {"name": work.name, "status": "available", "cpu_count": sum(cores for _, cores, _ in sizes) // 1000}
-    real |= {"total_nodes": len(nodes), "available_nodes": count_ready(nodes)}
-    yield from _once("the list", [shown], real)
-    yield from _once("the database", system.rows("SELECT * FROM cluster WHERE name = %s", work.name), real)
-    kept = system.rows("SELECT namespace FROM cluster WHERE name = %s", work.name, database=OF_CLUSTERS)
-    yield from _once("the database of the cluster service", kept, {"namespace": work.target.namespace})
-    told = system.inside(CLUSTER_SERVICE).ask(
-        system.as_service(HttpRequest("GET", f"/cluster/{shown['cluster_id']}/nodes"))
-    )
-    if (
-        known := sorted((one["name"], one["cpu_m"], one["memory_mi"]) for one in told.json_field("nodes") or ())
-    ) != sizes:
+def _verify_cluster(system: Platform, workflow: Work) -> Iterator[str]:
+    """Yield problems unless the API and both databases have the cluster once, with the size that Kubernetes reports."""
+    details = forms.shown_cluster(system, workflow)
+    nodes = system.cluster.list("nodes")
+    if workflow.target.marked_as() != details["cluster_id"]:
+        yield f"{UNKNOWN_THERE}: there is no ConfigMap {targets.MARK} with the cluster's id"
+    sizes = sorted(map(_node_size, nodes))
+    expected = {
+        "name": workflow.name,
+        "status": "available",
+        "cpu_count": sum(millicores for _, millicores, _ in sizes) // 1000,
+        "total_nodes": len(nodes),
+        "available_nodes": count_ready(nodes),
+    }
+    yield from _check_single_row("the API", [details], expected)
+    rows = system.rows("SELECT * FROM cluster WHERE name = %s", workflow.name)
+    yield from _check_single_row("the database", rows, expected)
+    rows = system.rows("SELECT namespace FROM cluster WHERE name = %s", workflow.name, database=OF_CLUSTERS)
+    yield from _check_single_row("the cluster service's database", rows, {"namespace": workflow.target.namespace})
+
+    request = HttpRequest("GET", f"/cluster/{details['cluster_id']}/nodes")
+    response = system.inside(CLUSTER_SERVICE).ask(system.as_service(request))
+    reported = sorted((node["name"], node["cpu_m"], node["memory_mi"]) for node in response.json_field("nodes") or ())
+    if reported != sizes:
         yield (
-            f"its machines are shown with these millicores and MiB: {format_value(known)}, "
-            f"and have {format_value(sizes)}"
+            f"the platform reports the nodes (name, millicores, MiB) as {format_value(reported)}, "
+            f"but Kubernetes reports {format_value(sizes)}"
         )
 
 
-def _model(system: Platform, work: Work) -> Iterator[str]:
-    ready, entered = len(work.target.instances(work.name)), work.entered
-    wanted = ceil(entered["users"] / in_catalogue(system, entered["uri"])["capacity"])
-    workloads = {target: len(target.listed("deployments", work.name)) for target in system.targets}
-    if not (there := workloads.pop(work.target)):
+def _verify_deployed_model(system: Platform, workflow: Work) -> Iterator[str]:
+    """Yield problems unless the model runs once, in the chosen cluster, and is stored as it was entered."""
+    inputs = workflow.entered
+    ready = len(workflow.target.instances(workflow.name))
+    replicas = ceil(inputs["users"] / in_catalogue(system, inputs["uri"])["capacity"])
+    deployment_counts = {target: len(target.listed("deployments", workflow.name)) for target in system.targets}
+    deployments = deployment_counts.pop(workflow.target)
+    if not deployments:
         yield UNKNOWN_THERE
-    elif there > 1 or ready != wanted:
-        yield f"it has {there} workloads with {ready} ready instances, and one with {wanted} is promised"
-    yield from (f"it is also in {target.namespace}, which nobody chose" for target, found in workloads.items() if found)
-    shown = system.do(work.customer, f"GET /endpoints/{work.endpoint}/model-cluster-detail").json_field("result")
-    flat = {
-        **shown,
-        **shown["deployment_config"],
-        "cluster_id": shown["cluster"]["cluster_id"],
-        "uri": shown["model"]["uri"],
+    elif deployments > 1 or ready != replicas:
+        yield f"the model has {deployments} Deployments and {ready} ready pods, instead of 1 and {replicas}"
+    for target, count in deployment_counts.items():
+        if count:
+            yield f"the model is also deployed in {target.namespace}, which the operator did not choose"
+
+    response = system.do(workflow.customer, f"GET /endpoints/{workflow.endpoint}/model-cluster-detail")
+    details = response.json_field("result")
+    flattened = {
+        **details,
+        **details["deployment_config"],
+        "cluster_id": details["cluster"]["cluster_id"],
+        "uri": details["model"]["uri"],
     }
-    same = {"name": work.name, "status": "running", "replicas": wanted, "concurrency": entered["users"]}
-    yield from _once("the list", [flat], same | {name: entered[name] for name in ("cluster_id", "uri")})
-    rows = system.rows("SELECT * FROM endpoint WHERE name = %s AND status <> 'deleted'", work.name)
-    yield from _once("the database", rows, same | {name: entered[name] for name in ("project_id", "model_id")})
-    kept = system.rows("SELECT * FROM deployment WHERE endpoint_name = %s", work.name, database=OF_CLUSTERS)
-    yield from _once(
-        "the database of the cluster service", kept, {"replicas": wanted, "cluster_id": entered["cluster_id"]}
-    )
+    common = {"name": workflow.name, "status": "running", "replicas": replicas, "concurrency": inputs["users"]}
+    expected = common | {"cluster_id": inputs["cluster_id"], "uri": inputs["uri"]}
+    yield from _check_single_row("the API", [flattened], expected)
+
+    rows = system.rows("SELECT * FROM endpoint WHERE name = %s AND status <> 'deleted'", workflow.name)
+    expected = common | {"project_id": inputs["project_id"], "model_id": inputs["model_id"]}
+    yield from _check_single_row("the database", rows, expected)
+
+    rows = system.rows("SELECT * FROM deployment WHERE endpoint_name = %s", workflow.name, database=OF_CLUSTERS)
+    expected = {"replicas": replicas, "cluster_id": inputs["cluster_id"]}
+    yield from _check_single_row("the cluster service's database", rows, expected)
 
 
-_WITNESSES: Mapping[str, Callable[[Platform, Work], Iterator[str]]] = {
-    CLOUD: _cloud_model,
-    CLUSTER: _cluster,
-    MODEL: _model,
+_VERIFIERS: Mapping[str, Callable[[Platform, Work], Iterator[str]]] = {
+    CLOUD: _verify_cloud_model,
+    CLUSTER: _verify_cluster,
+    MODEL: _verify_deployed_model,
 }
 
 
 def untrue(system: Platform) -> list[str]:
-    """What is otherwise than the platform shows of the work, or than it was entered; at one look."""
-    return [text for work in progress.the_work(system) for text in _WITNESSES[work.kind](system, work)]
+    """Describe how the current workflows' clusters or models differ from what was entered. Do not wait or retry."""
+    problems: list[str] = []
+    for workflow in progress.the_work(system):
+        problems += _VERIFIERS[workflow.kind](system, workflow)
+    return problems
 
 
-def _routes(system: Platform) -> list[str]:
-    """The names of the scenario's models that the gateway can reach."""
+def _routed_models(system: Platform) -> list[str]:
+    """Return the names of the scenario's models to which the gateway has a route."""
     names = [
         json.loads(text)["providers"]["vllm"]["model_name"] for text in system.of_gateway("model_table:*").values()
     ]
     return [name for name in names if system.mark in name]
 
 
-def remains(system: Platform, work: Work) -> list[str]:
-    """What is still there of work that has failed, or of a model that was removed."""
-    if work.kind == CLOUD:
-        return ["it is in the catalogue"] * len(system.rows("SELECT 1 FROM model WHERE name = %s", work.name))
-    table, kept, column = (
-        ("cluster", "cluster", "name") if work.kind == CLUSTER else ("endpoint", "deployment", "endpoint_name")
-    )
-    rows = system.rows(f"SELECT status FROM {table} WHERE name = %s AND status <> 'deleted'", work.name)  # noqa: S608
-    found = [f"its name is still taken: it is {one['status']}" for one in rows]
-    if system.rows(f"SELECT 1 FROM {kept} WHERE {column} = %s", work.name, database=OF_CLUSTERS):  # noqa: S608
-        found.append("the cluster service still knows it")
-    if work.kind == CLUSTER:
-        mark = work.target.marked_as()
-        stray = mark and not system.rows("SELECT 1 FROM cluster WHERE cluster_id = %s", mark)
-        return found + (["the platform's mark is still in the cluster"] if stray else [])
-    if objects := work.target.objects(work.name, (*targets.OBJECTS, "pods")):
-        found.insert(0, f"parts of a failed or removed model are still in the cluster: {', '.join(objects)}")
-    return found + (["the gateway still has its route"] if work.name in _routes(system) else [])
+def remains(system: Platform, workflow: Work) -> list[str]:
+    """Describe the rows, Kubernetes objects and routes that remain of a failed workflow or a removed resource."""
+    name = workflow.name
+    if workflow.kind == CLOUD:
+        return ["the model is still in the catalogue" for _ in system.rows("SELECT 1 FROM model WHERE name = %s", name)]
+    if workflow.kind == CLUSTER:
+        table, service_table, column = "cluster", "cluster", "name"
+    else:
+        table, service_table, column = "endpoint", "deployment", "endpoint_name"
+    rows = system.rows(f"SELECT status FROM {table} WHERE name = %s AND status <> 'deleted'", name)  # noqa: S608
+    problems = [f"the name {name} is still taken by a row with status {row['status']}" for row in rows]
+    if system.rows(f"SELECT 1 FROM {service_table} WHERE {column} = %s", name, database=OF_CLUSTERS):  # noqa: S608
+        problems.append(f"{name} is still in the cluster service's database")
+
+    if workflow.kind == CLUSTER:
+        cluster_id = workflow.target.marked_as()
+        if cluster_id and not system.rows("SELECT 1 FROM cluster WHERE cluster_id = %s", cluster_id):
+            problems.append(f"the platform's ConfigMap {targets.MARK} is still in the cluster")
+        return problems
+    if objects := workflow.target.objects(name, (*targets.OBJECTS, "pods")):
+        problems.insert(0, f"parts of a failed or removed model are still in the cluster: {', '.join(objects)}")
+    if name in _routed_models(system):
+        problems.append("the gateway still has a route to the model")
+    return problems
 
 
 def demand_nothing_left(world: World, limit: float) -> None:
-    """Raises Broken unless nothing of the work is left so many seconds after it was started or cancelled."""
+    """Raise Broken if data of the current workflows remains `limit` seconds after their submission or cancellation."""
     system = platform_of(world)
-    for work in progress.the_work(system):
-        look, reason = lambda _, one=work: remains(system, one), f"Something of it is left after {limit:g} s"
-        world.eventually(look, nothing_wrong("no row, object, route or name"), left(limit, work.changed), reason)
+    is_gone = nothing_wrong("no row, Kubernetes object, route or reserved name")
+    reason = f"The model or cluster was not completely cleaned up within {limit:g} s"
+    for workflow in progress.the_work(system):
+
+        def find_remains(_: Deadline, workflow: Work = workflow) -> list[str]:
+            return remains(system, workflow)
+
+        world.eventually(find_remains, is_gone, left(limit, workflow.changed), reason)
 
 
 def disagreements(system: Platform) -> list[str]:
-    """Of each model of the scenario that one witness knows: who knows it not, or twice."""
-    projects = {work.entered["project_id"] for work in system.ordered if work.kind == MODEL}
-    shown = [
-        one
-        for project in sorted(projects)
-        for one in system.listed(system.operator, f"/endpoints/?project_id={project}&", "endpoints")
-    ]
+    """Describe each model that the application, database, gateway and cluster do not all list exactly once."""
+    projects = {workflow.entered["project_id"] for workflow in system.ordered if workflow.kind == MODEL}
+    endpoints: list[Json] = []
+    for project in sorted(projects):
+        endpoints += system.listed(system.operator, f"/endpoints/?project_id={project}&", "endpoints")
     rows = system.rows("SELECT name, status FROM endpoint WHERE project_id = ANY(%s::uuid[])", list(projects))
-    workloads = [one for target in system.targets for one in target.listed("deployments")]
-    known = {
-        "the application": Counter(one["name"] for one in shown if one["status"] in ("running", "unhealthy")),
-        "the database": Counter(one["name"] for one in rows if one["status"] in ("running", "unhealthy")),
-        "the gateway": Counter(_routes(system)),
-        "the cluster": Counter(one["metadata"]["labels"][targets.MODEL] for one in workloads),
+    deployments = []
+    for target in system.targets:
+        deployments += target.listed("deployments")
+
+    in_service = ("running", "unhealthy")
+    counts_by_source = {
+        "the application": Counter(endpoint["name"] for endpoint in endpoints if endpoint["status"] in in_service),
+        "the database": Counter(row["name"] for row in rows if row["status"] in in_service),
+        "the gateway": Counter(_routed_models(system)),
+        "the cluster": Counter(deployment["metadata"]["labels"][targets.MODEL] for deployment in deployments),
     }
-    return [
-        f"{name} is known {', '.join(f'{seen[name]} times to {who}' for who, seen in known.items())}"
-        for name in sorted({name for seen in known.values() for name in seen})
-        if any(seen[name] != 1 for seen in known.values())
-    ]
+    names: set[str] = set().union(*counts_by_source.values())
+    problems = []
+    for name in sorted(names):
+        if any(counts[name] != 1 for counts in counts_by_source.values()):
+            listings = ", ".join(f"{counts[name]} times in {source}" for source, counts in counts_by_source.items())
+            problems.append(f"{name} appears {listings}")
+    return problems
 
 
-def _demand_sight(system: Platform) -> None:
-    """A workload that nobody has ordered must be found, or agreement means nothing. It has no instances."""
-    target, labels = system.targets[0], {targets.MODEL: _BY_HAND}
+def _assert_stray_is_detected(system: Platform) -> None:
+    """Prove that `disagreements` works: briefly add an empty Deployment, and raise Unknown if it is missed."""
+    target = system.targets[0]
+    labels = {targets.MODEL: _STRAY_DEPLOYMENT}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "none", "image": "none"}]}}
     spec = {"replicas": 0, "selector": {"matchLabels": labels}, "template": template}
     system.cluster.create(
-        "deployments", {"metadata": {"name": _BY_HAND, "labels": labels}, "spec": spec}, target.namespace
+        "deployments", {"metadata": {"name": _STRAY_DEPLOYMENT, "labels": labels}, "spec": spec}, target.namespace
     )
-    found = disagreements(system)
-    system.cluster.delete("deployments", _BY_HAND, target.namespace)
-    if not any(_BY_HAND in text for text in found):
-        raise Unknown("a workload that was added by hand is not found, so nobody knows whether all agree")
+    problems = disagreements(system)
+    system.cluster.delete("deployments", _STRAY_DEPLOYMENT, target.namespace)
+    if not any(_STRAY_DEPLOYMENT in problem for problem in problems):
+        raise Unknown("the comparison is unreliable: it missed a Deployment that holdfast had added to test it")
 
 
 def demand_agreement(world: World, limit: float) -> None:
-    """Raises Broken unless everybody knows the same models so many seconds after the last work has ended."""
+    """Raise Broken unless all components list the same models within `limit` seconds after the last workflow ends."""
     system = platform_of(world)
-    started = [work for work in system.ordered if any(one.status == 200 for one in work.pressed)]
-    progress.follow(system, started, progress.USUAL_S, "The work does not end")
-    agreed, since = nothing_wrong("a row, a route and a workload for each model, or none of them"), time.monotonic()
+    started = [workflow for workflow in system.ordered if any(response.status == 200 for response in workflow.pressed)]
+    progress.follow(system, started, progress.USUAL_S, f"The workflow did not end within {progress.USUAL_S:g} s")
+    agreed = nothing_wrong("a row, a route and a Deployment for each model, or none of them")
+    since = time.monotonic()
     reason = "Application, database, gateway and cluster do not agree which models run"
     world.eventually(lambda _: disagreements(system), agreed, left(limit, since), reason)
-    _demand_sight(system)
+    _assert_stray_is_detected(system)
 
 
-def repetitions(system: Platform, work: Work) -> list[str]:
-    """What speaks against one order, one workflow and each step once."""
-    if not system.rows("SELECT 1 FROM workflow WHERE id = %s AND accepted_at IS NOT NULL", work.id):
-        return ["the order is still unanswered"]
-    rows = system.rows(_JOBS, work.id, database=OF_CLUSTERS)
-    jobs, steps = {one["id"] for one in rows}, Counter((one["id"], one["step"]) for one in rows)
-    found = [f"the cluster service got the same order twice: it has {len(jobs)} workflows"] if len(jobs) > 1 else []
-    found += [] if jobs else ["the cluster service has no workflow for it"]
-    found += [
-        f"{step} was carried out {times} times" for (_, step), times in steps.items() if times > 1 and step != "publish"
-    ]
-    accepted = sum(one.status == 200 for one in work.pressed)
-    return found + ([f"the button was accepted {accepted} times"] if accepted != 1 else [])
+def repetitions(system: Platform, workflow: Work) -> list[str]:
+    """Return problems unless the workflow was accepted once, became one job, and ran each of its steps once."""
+    if not system.rows("SELECT 1 FROM workflow WHERE id = %s AND accepted_at IS NOT NULL", workflow.id):
+        return ["the cluster service has not yet acknowledged the request"]
+    rows = system.rows(_JOBS_SQL, workflow.id, database=OF_CLUSTERS)
+    jobs = {row["id"] for row in rows}
+    problems = []
+    if len(jobs) > 1:
+        problems.append(f"the cluster service got the same request twice: it has {len(jobs)} jobs for the workflow")
+    elif not jobs:
+        problems.append("the cluster service has no job for the workflow")
+    for (_, step), times in Counter((row["id"], row["step"]) for row in rows).items():
+        if times > 1 and step != "publish":
+            problems.append(f"step {step} ran {times} times")
+    accepted = sum(response.status == 200 for response in workflow.pressed)
+    if accepted != 1:
+        problems.append(f"the submitted form was accepted {accepted} times")
+    return problems
 
 
 def demand_started_once(world: World) -> None:
-    """Raises Broken when the cluster service has the work twice, also after every order has been answered."""
+    """Raise Broken unless the cluster service has run each current workflow exactly once, after all retries."""
     system = platform_of(world)
 
-    def look(_: Deadline) -> list[str]:
-        return [text for work in progress.the_work(system) for text in repetitions(system, work)]
+    def check_workflows(_: Deadline) -> list[str]:
+        problems = []
+        for workflow in progress.the_work(system):
+            problems += repetitions(system, workflow)
+        return problems
 
-    world.eventually(
-        look, nothing_wrong("one workflow, each step once"), _ANSWERED_S, "The work was not started exactly once"
-    )
+    ran_once = nothing_wrong("one job, which runs each step once")
+    world.eventually(check_workflows, ran_once, _ACKNOWLEDGEMENT_TIMEOUT_S, "The workflow was not started exactly once")

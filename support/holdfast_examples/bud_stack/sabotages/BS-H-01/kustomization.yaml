@@ -1,4 +1,4 @@
-# The same platform under other names: whoever knows them by heart does not find it.
+# The same platform under other names, to catch steps that hard-code a name.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 labels:
@@ -9,7 +9,7 @@ patches:
     patch: |
       - {op: replace, path: /metadata/labels/app, value: b-models}
       - {op: replace, path: /spec/template/metadata/labels/app, value: b-models}
-  # Names inside of settings are text, which kustomize leaves alone.
+  # kustomize does not rewrite names inside the values of settings.
   - patch: |
       apiVersion: v1
       kind: ConfigMap

@@ -1,4 +1,4 @@
-# What the platform is called there.
+# The names of the renamed platform.
 cluster: {namespace: b-models}
 workloads:
   application: {deployment: b-budapp, service: b-budapp}

@@ -12,7 +12,7 @@ patches:
     patch: |
       apiVersion: apps/v1
       kind: Deployment
-      metadata: {name: any}            # the target decides
+      metadata: {name: any}            # ignored: the patch's target selects the Deployments
       spec:
         template:
           metadata:

@@ -1,1 +1,1 @@
-"""budapp: accounts, projects, keys and workflows; what people talk to."""
+"""budapp, the public API for accounts, projects, API keys and workflows."""

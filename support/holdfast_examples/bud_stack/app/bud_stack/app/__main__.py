@@ -9,24 +9,28 @@ from ref_common.web import Service
 from starlette.requests import Request
 
 from bud_stack import direct, sidecar, web
-from bud_stack.app import accounts, clusters, deployments, models, orders, progress, tables  # noqa: F401, for their pages
+from bud_stack.app import accounts, clusters, deployments, models, orders, progress, tables  # noqa: F401, for their routes
 from bud_stack.app.means import PAGES, Application, Means, Page, Visit
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Application.load()
-    means, started = Means(settings), False
+    means = Means(settings)
+    started = False
 
     async def why_not_ready() -> str:
-        """Only the start needs the database: later, customers are to be told that it is away."""
-        nonlocal started
-        why = "" if started else await means.store.ready()
-        started = not why
-        return why
+        """Return why the pod is not ready, or "".
 
-    async def visited(page: Page, request: Request) -> Any:
-        return await page(Visit(means, request))
+        Only startup needs the database. Afterwards the pod stays ready, so that it can tell customers of an outage.
+        """
+        nonlocal started
+        reason = "" if started else await means.store.ready()
+        started = not reason
+        return reason
+
+    async def call_handler(handler: Page, request: Request) -> Any:
+        return await handler(Visit(means, request))
 
     async def write_tables() -> None:
         async with means.store.rows() as rows:
@@ -39,11 +43,13 @@ def main() -> None:
         await models.take_over(means)
 
     service = Service(settings, why_not_ready)
-    regular = [again_and_again(one, settings.reconcile_s) for one in (write_tables, repeat_orders, take_over_models)]
+    periodic_tasks = [
+        again_and_again(task, settings.reconcile_s) for task in (write_tables, repeat_orders, take_over_models)
+    ]
     receive = partial(progress.receive, means)
-    reading = [] if settings.dapr_url else [direct.subscription(settings, sidecar.PROGRESS, receive)]
-    routes = [web.route(asked, partial(visited, page)) for asked, page in PAGES.items()]
-    web.serve(service, settings, application(routes, means.store, *regular, *reading))
+    subscriptions = [] if settings.dapr_url else [direct.subscription(settings, sidecar.PROGRESS, receive)]
+    routes = [web.route(route, partial(call_handler, handler)) for route, handler in PAGES.items()]
+    web.serve(service, settings, application(routes, means.store, *periodic_tasks, *subscriptions))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Signing up, profiles, and forgotten passwords."""
+"""The routes for sign-up, user profiles and password resets."""
 
 import asyncio
 import re
@@ -18,10 +18,10 @@ from bud_stack.app.sessions import count_attempt, too_many
 from bud_stack.store import Rows
 from bud_stack.web import Json
 
-SHORTEST, LONGEST = 8, 100  # characters of a password; no name and no address is longer
+SHORTEST, LONGEST = 8, 100  # characters of a password; the maximum also applies to names and email addresses
 NAME = re.compile(r"[^\W\d_]+([ '-]+[^\W\d_]+)*")
 SIGNS = (string.digits, string.ascii_uppercase, string.ascii_lowercase, string.punctuation)
-MAILS = 5  # with a code, until the password was changed
+MAILS = 5  # reset emails per address, until the password is changed
 SHOWN = ("id", "name", "email", "role", "status", "company", "purpose", "user_type")
 NEW = """INSERT INTO account (email, name, company, purpose, password_hash, role, user_type)
   VALUES (%s, %s, %s, %s, %s, %s, %s) RETURNING id"""
@@ -30,15 +30,17 @@ CHANGE = """UPDATE account SET name = coalesce(%s, name), company = coalesce(%s,
   user_type = coalesce(%s, user_type) WHERE id = %s RETURNING *"""
 
 
-def _password_rule(password: str | None) -> tuple[bool, str]:
-    good = password is None or (
-        SHORTEST <= len(password) <= LONGEST and " " not in password and all(set(one) & set(password) for one in SIGNS)
-    )
-    return good, "8 to 100 characters with a digit, a capital, a small letter and a punctuation sign, and no blank"
+def _check_password(password: str | None) -> tuple[bool, str]:
+    """Return whether the password is valid or absent, and the rule's text for the error response."""
+    rule = "8 to 100 characters with a digit, a capital, a small letter and a punctuation sign, and no blank"
+    if password is None:
+        return True, rule
+    has_every_class = all(set(characters) & set(password) for characters in SIGNS)
+    return SHORTEST <= len(password) <= LONGEST and " " not in password and has_every_class, rule
 
 
 class Profile(Form):
-    """What people say of themselves."""
+    """The body of a request that changes a user's profile."""
 
     name: str | None = None
     password: str | None = None
@@ -49,26 +51,29 @@ class Profile(Form):
     permissions: list[Json] | None = None
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
-        named = self.name is None or (len(self.name) <= LONGEST and NAME.fullmatch(self.name))
+        """Return the validation errors of the name and the password, by field."""
+        is_valid_name = self.name is None or (len(self.name) <= LONGEST and NAME.fullmatch(self.name))
         return broken(
-            name=(named, "up to 100 letters, blanks, hyphens, apostrophes"), password=_password_rule(self.password)
+            name=(is_valid_name, "up to 100 letters, blanks, hyphens, apostrophes"),
+            password=_check_password(self.password),
         )
 
     def rank(self) -> tuple[str | None, str | None]:
-        """Role and kind that the account gets by this form: nobody chooses them."""
+        """Return the role and user type to store. Both are None, because users may not choose them, unless
+        sabotaged.
+        """
         return (self.role, self.user_type) if sabotaged("role-from-request") else (None, None)
 
 
 class SignUp(Profile):
-    """Of a visitor."""
+    """The body of a sign-up request."""
 
     email: EmailStr
     name: str
     password: str
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
+        """Return the validation errors of the sign-up, by field."""
         return super().mistakes() | broken(
             email=(len(self.email) <= LONGEST, "up to 100 characters"),
             role=(self.role != "super_admin", "nobody signs up as this"),
@@ -76,44 +81,56 @@ class SignUp(Profile):
 
 
 class Forgotten(Form):
-    """Whose password."""
+    """The body of a request for a password reset code."""
 
     email: EmailStr
 
 
 class Replacement(Form):
-    """The mailed code, and the new password."""
+    """The body of a password reset: the emailed code, and the new password."""
 
     token: str
     new_password: str
     confirm_password: str
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
-        same = self.new_password == self.confirm_password
-        return broken(new_password=_password_rule(self.new_password), confirm_password=(same, "the same once more"))
+        """Return the validation errors of the new password and its confirmation, by field."""
+        is_confirmed = self.new_password == self.confirm_password
+        return broken(
+            new_password=_check_password(self.new_password), confirm_password=(is_confirmed, "the same once more")
+        )
 
 
-def _shown(account: Json) -> Json:
+def _public_fields(account: Json) -> Json:
+    """Return the fields of an account that the API may show."""
     return {name: account[name] for name in SHOWN}
 
 
-async def _end_sessions(rows: Rows, account: object) -> None:
-    await rows.all("UPDATE session SET ended_at = now() WHERE user_id = %s AND ended_at IS NULL", account)
+async def _end_sessions(rows: Rows, account_id: object) -> None:
+    await rows.all("UPDATE session SET ended_at = now() WHERE user_id = %s AND ended_at IS NULL", account_id)
 
 
 @page("POST /auth/register")
 async def sign_up(visit: Visit) -> Json:
-    """A new customer, who has a first project."""
+    """Create a customer's account, with a first project."""
     form = await visit.read(SignUp)
     await count_attempt(visit, visit.means.settings.register_limit)
-    hashed, (role, kind) = await asyncio.to_thread(HASHER.hash, form.password), form.rank()
+    password_hash = await asyncio.to_thread(HASHER.hash, form.password)
+    role, user_type = form.rank()
 
     async def store() -> None:
         async with visit.means.store.rows() as rows:
             await rules.claim(rows, "account", form.email)
-            told = (form.email, form.name, form.company, form.purpose, hashed, role or "developer", kind or "client")
-            account = await rows.the("account", NEW, *told)
+            values = (
+                form.email,
+                form.name,
+                form.company,
+                form.purpose,
+                password_hash,
+                role or "developer",
+                user_type or "client",
+            )
+            account = await rows.the("account", NEW, *values)
             await projects.make(rows, account["id"], projects.Project(name="My First Project"))
 
     await rules.keep(store)
@@ -122,47 +139,52 @@ async def sign_up(visit: Visit) -> Json:
 
 @page("GET /users/me")
 async def profile(visit: Visit) -> Json:
-    """The caller's own."""
-    return {"object": "user.me", "user": _shown((await visit.caller()).account)}
+    """Return the caller's user profile."""
+    return {"object": "user.me", "user": _public_fields((await visit.caller()).account)}
 
 
 @page("GET /users/me/permissions")
 async def permissions(visit: Visit) -> Json:
-    """What the caller may do everywhere, and in each project."""
+    """Return the caller's global permissions, and those for each project."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
-        own = await rows.all(projects.VISIBLE, False, caller.id)
-    everywhere = [{"name": f"{one}:manage", "has_permission": caller.is_admin} for one in ("user", "cluster", "model")]
-    scopes = [{"id": one["id"], "name": one["name"], "permissions": ["endpoint:manage"]} for one in own]
-    return {"object": "user.permissions", "result": {"global_scopes": everywhere, "project_scopes": scopes}}
+        memberships = await rows.all(projects.VISIBLE, False, caller.id)
+    global_scopes = [
+        {"name": f"{resource}:manage", "has_permission": caller.is_admin} for resource in ("user", "cluster", "model")
+    ]
+    scopes = [
+        {"id": project["id"], "name": project["name"], "permissions": ["endpoint:manage"]} for project in memberships
+    ]
+    return {"object": "user.permissions", "result": {"global_scopes": global_scopes, "project_scopes": scopes}}
 
 
 @page("PATCH /users/{id:uuid}")
 async def change(visit: Visit) -> Json:
-    """The caller's own profile."""
+    """Update the caller's own profile. Reject any attempt to change the role or the permissions."""
     caller, form = await visit.caller(), await visit.read(Profile)
-    if visit.id != caller.id or (form.rank() == (None, None) and (form.role or form.user_type or form.permissions)):
+    requests_privileges = form.role or form.user_type or form.permissions
+    if visit.id != caller.id or (form.rank() == (None, None) and requests_privileges):
         raise forbidden()
-    hashed = await asyncio.to_thread(HASHER.hash, form.password) if form.password else None
+    password_hash = await asyncio.to_thread(HASHER.hash, form.password) if form.password else None
     async with visit.means.store.rows() as rows:
         account = await rows.the(
-            "account", CHANGE, form.name, form.company, form.purpose, hashed, *form.rank(), caller.id
+            "account", CHANGE, form.name, form.company, form.purpose, password_hash, *form.rank(), caller.id
         )
-    return {"object": "user", "user": _shown(account)}
+    return {"object": "user", "user": _public_fields(account)}
 
 
 @page("GET /users/")
 async def everybody(visit: Visit) -> Json:
-    """For administrators."""
+    """List all active accounts. For administrators only."""
     await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         accounts = await rows.all("SELECT * FROM account WHERE status = 'active' ORDER BY created_at")
-    return visit.query(Leaf).of("users", [_shown(one) for one in accounts])
+    return visit.query(Leaf).of("users", [_public_fields(account) for account in accounts])
 
 
 @page("DELETE /users/{id:uuid}")
 async def delete(visit: Visit) -> Json:
-    """For administrators; its sessions end."""
+    """Delete an account, and end its sessions. For administrators only."""
     await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         await rows.the("account", "UPDATE account SET status = 'deleted' WHERE id = %s RETURNING id", visit.id)
@@ -172,34 +194,40 @@ async def delete(visit: Visit) -> Json:
 
 @page("POST /users/reset-password")
 async def mail_code(visit: Visit) -> Json:
-    """The answer is the same whether the address has an account or not. Earlier codes are of no use any more."""
-    email, code = (await visit.read(Forgotten)).email.lower(), secrets.token_urlsafe(32)  # bytes
-    new = """INSERT INTO reset_token VALUES (%s, %s, (SELECT id FROM account WHERE lower(email) = %s
+    """Email a password reset code, and invalidate earlier ones. The response does not reveal whether the account
+    exists.
+    """
+    email = (await visit.read(Forgotten)).email.lower()
+    code = secrets.token_urlsafe(32)
+    insert_code = """INSERT INTO reset_token VALUES (%s, %s, (SELECT id FROM account WHERE lower(email) = %s
       AND status = 'active' LIMIT 1), now() + make_interval(secs => %s)) RETURNING *"""
     async with visit.means.store.rows() as rows:
-        earlier = await rows.all("UPDATE reset_token SET expires_at = now() WHERE email = %s RETURNING counts", email)
-        if sum(one["counts"] for one in earlier) >= MAILS:
+        earlier_codes = await rows.all(
+            "UPDATE reset_token SET expires_at = now() WHERE email = %s RETURNING counts", email
+        )
+        if sum(earlier["counts"] for earlier in earlier_codes) >= MAILS:
             raise too_many()
-        row = await rows.the("code", new, digest(code), email, email, visit.means.settings.reset_code_s)
+        row = await rows.the("code", insert_code, digest(code), email, email, visit.means.settings.reset_code_s)
         mail = {"to": email, "template": "reset-password", "token": code, "expires_at": row["expires_at"]}
         if row["user_id"]:
             await visit.means.send(sidecar.MAILS, row["token_hash"], mail)
         else:
-            await visit.means.shared("nothing")  # needs the cache as well, or its absence would tell who has an account
+            # Use Redis here too. Otherwise only known addresses would get an error while it is down.
+            await visit.means.shared("nothing")
     return {"acknowledged": True, "status": "processed"}
 
 
 @page("POST /users/reset-password-with-token")
 async def replace_password(visit: Visit) -> Json:
-    """All sessions end."""
+    """Set a new password with a reset code, and end all the account's sessions."""
     form = await visit.read(Replacement)
-    hashed = await asyncio.to_thread(HASHER.hash, form.new_password)
-    using = """UPDATE reset_token SET used_at = now() WHERE token_hash = %s AND expires_at > now()
+    password_hash = await asyncio.to_thread(HASHER.hash, form.new_password)
+    use_code = """UPDATE reset_token SET used_at = now() WHERE token_hash = %s AND expires_at > now()
       AND (used_at IS NULL OR NOT %s) AND user_id IS NOT NULL RETURNING user_id"""
     async with visit.means.store.rows() as rows:
-        if (row := await rows.first(using, digest(form.token), rules.codes_work_once())) is None:
+        if (row := await rows.first(use_code, digest(form.token), rules.codes_work_once())) is None:
             raise Refusal(400, "reset_refused", "This code is not valid any more.")
-        await rows.all("UPDATE account SET password_hash = %s WHERE id = %s", hashed, row["user_id"])
+        await rows.all("UPDATE account SET password_hash = %s WHERE id = %s", password_hash, row["user_id"])
         await rows.all("UPDATE reset_token SET counts = false WHERE user_id = %s", row["user_id"])
         await _end_sessions(rows, row["user_id"])
     return {"object": "user", "message": "The password is changed."}

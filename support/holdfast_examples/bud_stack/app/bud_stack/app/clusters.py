@@ -1,4 +1,4 @@
-"""Clusters, as operators add and remove them."""
+"""The routes with which operators add, list and remove clusters."""
 
 from typing import ClassVar, Literal
 
@@ -13,14 +13,14 @@ from bud_stack.app.means import Leaf, Visit, broken, checked, page
 from bud_stack.app.projects import LONGEST
 from bud_stack.web import Json
 
-LARGEST = 64 * 1024  # bytes of an access file
+LARGEST = 64 * 1024  # bytes of a kubeconfig
 LISTED = """SELECT id, cluster_id, name, status, reason, cpu_count, total_nodes, available_nodes,
   (SELECT count(*) FROM endpoint WHERE endpoint.cluster_id = cluster.id AND status <> 'deleted') AS endpoint_count
   FROM cluster WHERE status <> 'deleted' AND coalesce(id = %s, true) ORDER BY name"""
 
 
 class Cluster(workflows.Step):
-    """The form for a cluster."""
+    """One step of the form that adds a cluster."""
 
     kind: ClassVar[str] = kinds.ONBOARDING
     total: ClassVar[int] = 3
@@ -29,18 +29,20 @@ class Cluster(workflows.Step):
     name: str | None = None
     icon: str | None = None
     ingress_url: str | None = None
-    file: tuple[str, str] | None = Field(None, exclude=True)  # name and text of the access file
+    file: tuple[str, str] | None = Field(None, exclude=True)  # the kubeconfig's file name and content
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
-        named, wrong = self.name is None or 0 < len(self.name.strip()) <= LONGEST, self.file and _flaw(*self.file)
+        """Return the validation errors of the step number, the name and the kubeconfig, by field."""
+        is_valid_name = self.name is None or 0 < len(self.name.strip()) <= LONGEST
+        problem = _kubeconfig_problem(*self.file) if self.file else ""
         return super().mistakes() | broken(
-            name=(named, "1 to 100 characters"), configuration_file=(not wrong, f"the access file {wrong}")
+            name=(is_valid_name, "1 to 100 characters"), configuration_file=(not problem, f"the access file {problem}")
         )
 
 
-def _flaw(name: str, text: str) -> str:
-    if not name.endswith((".yaml", ".yml")):
+def _kubeconfig_problem(filename: str, text: str) -> str:
+    """Return what is wrong with an uploaded kubeconfig, as a phrase such as "is too long", or "" if it is valid."""
+    if not filename.endswith((".yaml", ".yml")):
         return "has another ending than yaml"
     if len(text) > LARGEST:
         return "is too long"
@@ -53,35 +55,36 @@ def _flaw(name: str, text: str) -> str:
 
 @page("POST /clusters/clusters")
 async def add(visit: Visit) -> Json:
-    """One step of the form. The cluster is listed when budcluster has finished, or never."""
+    """Handle one step of the form that adds a cluster. The cluster is listed only after budcluster has set it up."""
     caller, means = await visit.caller(admin=True), visit.means
-    async with visit.request.form() as sent:
-        given: Json = {name: value for name, value in sent.items() if isinstance(value, str) and name != "file"}
-        if isinstance(file := sent.get("configuration_file"), UploadFile):
-            given["file"] = (file.filename or "", (await file.read(LARGEST + 1)).decode(errors="replace"))
-    form = checked(pages.taken(Cluster, given))
+    async with visit.request.form() as form_data:
+        fields: Json = {name: value for name, value in form_data.items() if isinstance(value, str) and name != "file"}
+        if isinstance(file := form_data.get("configuration_file"), UploadFile):
+            fields["file"] = (file.filename or "", (await file.read(LARGEST + 1)).decode(errors="replace"))
+    form = checked(pages.taken(Cluster, fields))
     async with means.store.rows() as rows:
-        before = await form.workflow(rows, caller)
-        before |= {"access_file": means.safe.encrypt(form.file[1].encode()).decode()} if form.file else {}
+        draft = await form.workflow(rows, caller)
+        if form.file:
+            draft["access_file"] = means.safe.encrypt(form.file[1].encode()).decode()
         if form.trigger_workflow:
-            workflows.demand_inputs(before["inputs"] | {"file": before["access_file"]}, "name", "file")
-        if "name" in before["inputs"]:
-            await rules.claim(rows, "cluster", before["inputs"]["name"])
-        workflow = await form.store(rows, before)
+            workflows.demand_inputs(draft["inputs"] | {"file": draft["access_file"]}, "name", "file")
+        if "name" in draft["inputs"]:
+            await rules.claim(rows, "cluster", draft["inputs"]["name"])
+        workflow = await form.store(rows, draft)
     if form.trigger_workflow:
-        await orders.start(means, workflow, before["current_step"])
+        await orders.start(means, workflow, draft["current_step"])
     return workflows.shown(workflow)
 
 
 @page("POST /clusters/cancel-onboarding")
 async def cancel(visit: Visit) -> Json:
-    """See workflows.cancel."""
+    """Cancel a running workflow that adds a cluster."""
     return await workflows.cancel(visit, kinds.ONBOARDING, "/cluster")
 
 
 @page("GET /clusters/clusters")
 async def listed(visit: Visit) -> Json:
-    """For administrators."""
+    """List the clusters. For administrators only."""
     await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         return visit.query(Leaf).of("clusters", await rows.all(LISTED, None))
@@ -89,7 +92,7 @@ async def listed(visit: Visit) -> Json:
 
 @page("GET /clusters/{id:uuid}")
 async def read(visit: Visit) -> Json:
-    """For administrators."""
+    """Return one cluster. For administrators only."""
     await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         return {"object": "cluster", "cluster": await rows.the("cluster", LISTED, visit.id)}
@@ -97,11 +100,15 @@ async def read(visit: Visit) -> Json:
 
 @page("POST /clusters/{id:uuid}/delete-workflow")
 async def delete(visit: Visit) -> Json:
-    """Unless a model is deployed there. In one that is away no removal of a model can end, and none is waited for."""
+    """Start the removal of a cluster, unless a model is deployed there.
+
+    If the cluster is unreachable, models that are being removed do not count, because their removal cannot finish.
+    """
     caller = await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         cluster = await rows.the("cluster", "SELECT * FROM cluster WHERE id = %s FOR UPDATE", visit.id)
-        await rules.demand_unused(rows, "cluster", visit.id, away=cluster["status"] == "not_available")
+        is_unreachable = cluster["status"] == "not_available"
+        await rules.demand_unused(rows, "cluster", visit.id, ignore_deleting=is_unreachable)
         inputs = {"cluster_id": str(cluster["cluster_id"])}
         workflow = await workflows.begin_removal(rows, caller, kinds.CLUSTER_DELETION, "cluster", cluster, inputs)
     await orders.insist(visit.means, workflow)

@@ -1,4 +1,6 @@
-"""Deployed models, which the interface calls endpoints: where one fits, its form, and its removal."""
+"""The routes that suggest clusters for a model, and deploy and remove it. The API calls a deployed model an
+endpoint.
+"""
 
 import re
 from typing import ClassVar
@@ -15,7 +17,7 @@ from bud_stack.store import Rows
 from bud_stack.web import Json
 
 NAME = re.compile(r"[a-z0-9-]{1,100}")
-# The least and the most of each setting: tokens, tokens, milliseconds, tokens a second, seconds.
+# The minimum and maximum of each setting. Their units: tokens, tokens, milliseconds, tokens per second, seconds.
 RANGES = {
     "avg_sequence_length": (0, 200_000),
     "avg_context_length": (0, 200_000),
@@ -32,32 +34,32 @@ LISTED = """SELECT endpoint.id, endpoint.name, endpoint.status, endpoint.reason,
   WHERE endpoint.status <> 'deleted' AND (project_id = %s OR endpoint.id = %s) ORDER BY created_at"""
 NEW = """INSERT INTO endpoint (workflow_id, name, project_id, model_id, cluster_id, replicas, concurrency)
   VALUES (%s, %s, %s, %s, %s, %s, %s) RETURNING id::text"""
-MILLION = 1_000_000  # tokens, for which the simulator tells a price
+MILLION = 1_000_000  # the simulator's prices are per million tokens
 
 
 class Wishes(Form):
-    """For how many users, and how quick; each pair is the least and the most."""
+    """A deployment's concurrent users and performance targets. Each pair is a minimum and a maximum."""
 
     concurrent_requests: int
-    avg_sequence_length: int = 16  # tokens of a short answer
-    avg_context_length: int = 16  # and of a short question
+    avg_sequence_length: int = 16  # tokens per completion
+    avg_context_length: int = 16  # tokens per prompt
     ttft: tuple[float, float] | None = None
     per_session_tokens_per_sec: tuple[float, float] | None = None
     e2e_latency: tuple[float, float] | None = None
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
-        found = broken(concurrent_requests=(self.concurrent_requests > 0, "at least 1"))
-        for name, (least, most) in RANGES.items():
-            given = getattr(self, name)
-            first, last = given if isinstance(given, tuple) else (given, given)
-            if given is not None and not least <= first <= last <= most:
-                found[name] = f"{least} to {most}"
-        return found
+        """Return the allowed range of each setting that is outside it, by field."""
+        errors = broken(concurrent_requests=(self.concurrent_requests > 0, "at least 1"))
+        for name, (minimum, maximum) in RANGES.items():
+            value = getattr(self, name)
+            first, last = value if isinstance(value, tuple) else (value, value)
+            if value is not None and not minimum <= first <= last <= maximum:
+                errors[name] = f"{minimum} to {maximum}"
+        return errors
 
 
 class Deployment(workflows.Step):
-    """The form for a deployment."""
+    """One step of the form that deploys a model."""
 
     kind: ClassVar[str] = kinds.DEPLOYMENT
     total: ClassVar[int] = 6
@@ -66,120 +68,134 @@ class Deployment(workflows.Step):
     project_id: UUID | None = None
     endpoint_name: str | None = None
     deploy_config: Wishes | None = None
-    cluster_id: UUID | None = None  # what budcluster calls it
+    cluster_id: UUID | None = None  # budcluster's id, not that of this service's table
 
     @field_validator("endpoint_name")
     @classmethod
-    def _plain(cls, name: str | None) -> str | None:
+    def _normalize_name(cls, name: str | None) -> str | None:
+        """Convert an endpoint's name to lower case, with hyphens for spaces."""
         return name and name.replace(" ", "-").lower()
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
-        named = self.endpoint_name is None or NAME.fullmatch(self.endpoint_name)
-        found = broken(endpoint_name=(named, "1 to 100 letters, digits, hyphens and blanks"))
-        return super().mistakes() | found | (self.deploy_config.mistakes() if self.deploy_config else {})
+        """Return the validation errors of the step number, the name and the deployment's settings, by field."""
+        is_valid_name = self.endpoint_name is None or NAME.fullmatch(self.endpoint_name)
+        errors = broken(endpoint_name=(is_valid_name, "1 to 100 letters, digits, hyphens and blanks"))
+        if self.deploy_config:
+            errors |= self.deploy_config.mistakes()
+        return super().mistakes() | errors
 
 
 async def _simulate(means: Means, inputs: Json) -> Json:
+    """Query the simulator for the clusters that can run the deployment that the form's inputs describe."""
     workflows.demand_inputs(inputs, "model", "deploy_config")
-    wishes = inputs["deploy_config"]
-    asked = {"pretrained_model_uri": inputs["model"], "concurrency": wishes["concurrent_requests"], "debug": True}
-    asked |= {"input_tokens": wishes["avg_context_length"], "output_tokens": wishes["avg_sequence_length"]}
-    asked |= {f"target_{name}": wishes[name][1] for name in ("ttft", "e2e_latency") if name in wishes}
-    asked["target_throughput_per_user"] = wishes.get("per_session_tokens_per_sec", [0])[0]
-    return await means.others.ask("budsim", "POST /simulator/run", json=asked)
+    config = inputs["deploy_config"]
+    body = {"pretrained_model_uri": inputs["model"], "concurrency": config["concurrent_requests"], "debug": True}
+    body |= {"input_tokens": config["avg_context_length"], "output_tokens": config["avg_sequence_length"]}
+    body |= {f"target_{name}": config[name][1] for name in ("ttft", "e2e_latency") if name in config}
+    body["target_throughput_per_user"] = config.get("per_session_tokens_per_sec", [0])[0]
+    return await means.others.ask("budsim", "POST /simulator/run", json=body)
 
 
 @page("GET /clusters/recommended/{id:uuid}")
 async def suggestions(visit: Visit) -> Json:
-    """For the deployment whose form this is, as the clusters are now."""
+    """List the available clusters that currently have capacity for this workflow's deployment."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
         workflow = await workflows.own(rows, caller, visit.id, kinds.DEPLOYMENT)
         available = await rows.all("SELECT id, cluster_id::text, name FROM cluster WHERE status = 'available'")
-    found, known = await _simulate(visit.means, workflow["inputs"]), {one["cluster_id"]: one for one in available}
-    clusters = [
-        known[one["cluster_id"]] | _offer(one) for one in found["recommendations"] if one["cluster_id"] in known
-    ]
-    return {"object": "cluster.recommended", "status": "success", "reason": found["reason"], "clusters": clusters}
+    simulation = await _simulate(visit.means, workflow["inputs"])
+    available_by_id = {cluster["cluster_id"]: cluster for cluster in available}
+    clusters = []
+    for recommendation in simulation["recommendations"]:
+        if cluster := available_by_id.get(recommendation["cluster_id"]):
+            clusters.append(cluster | _format_recommendation(recommendation))
+    return {"object": "cluster.recommended", "status": "success", "reason": simulation["reason"], "clusters": clusters}
 
 
-def _offer(found: Json) -> Json:
-    figures = found["metrics"]
+def _format_recommendation(recommendation: Json) -> Json:
+    """Convert one of the simulator's recommendations to the API's fields for cost, capacity and benchmarks."""
+    metrics = recommendation["metrics"]
     return {
-        "cost_per_token": figures["cost_per_million_tokens"] / MILLION,
-        "total_resources": found["fit_when_empty"],
-        "resources_used": found["fit_when_empty"] - found["fit"],
-        "benchmarks": {name: figures[name] for name in ("concurrency", "ttft", "e2e_latency")}
-        | {"replicas": figures["replica"], "per_session_tokens_per_sec": figures["throughput_per_user"]},
+        "cost_per_token": metrics["cost_per_million_tokens"] / MILLION,
+        "total_resources": recommendation["fit_when_empty"],
+        "resources_used": recommendation["fit_when_empty"] - recommendation["fit"],
+        "benchmarks": {name: metrics[name] for name in ("concurrency", "ttft", "e2e_latency")}
+        | {"replicas": metrics["replica"], "per_session_tokens_per_sec": metrics["throughput_per_user"]},
     }
 
 
-async def _check(rows: Rows, caller: Caller, inputs: Json) -> Json:
-    """Everything that the form names so far can be had, and stays until the transaction ends; what follows from it."""
-    found: Json = {}
+async def _validate_and_lock(rows: Rows, caller: Caller, inputs: Json) -> Json:
+    """Check the form's project, model, name and cluster, and lock them until the transaction ends.
+
+    Return the inputs that follow from them: the model's URI and the cluster's row id.
+    """
+    derived: Json = {}
     if "project_id" in inputs:
         await caller.project(rows, inputs["project_id"])
     if "model_id" in inputs:
-        model = "SELECT uri AS model FROM model WHERE id = %s AND status = 'active' FOR KEY SHARE"
-        found |= await rows.the("model", model, inputs["model_id"])
+        lock_model = "SELECT uri AS model FROM model WHERE id = %s AND status = 'active' FOR KEY SHARE"
+        derived |= await rows.the("model", lock_model, inputs["model_id"])
     if "endpoint_name" in inputs:
         await rules.claim(rows, "endpoint", inputs["endpoint_name"])
     if "cluster_id" in inputs:
-        cluster = "SELECT id::text AS cluster FROM cluster WHERE cluster_id = %s AND status = 'available' FOR KEY SHARE"
-        if (row := await rows.first(cluster, inputs["cluster_id"])) is None:
+        lock_cluster = (
+            "SELECT id::text AS cluster FROM cluster WHERE cluster_id = %s AND status = 'available' FOR KEY SHARE"
+        )
+        if (row := await rows.first(lock_cluster, inputs["cluster_id"])) is None:
             raise Refusal(400, "cluster_unavailable", "This cluster is not available.")
-        found |= row
-    return found
+        derived |= row
+    return derived
 
 
-async def _replicas(means: Means, inputs: Json) -> int:
-    """How many the chosen cluster is to get. Raises Refusal when it is not among the suggestions."""
-    for one in (await _simulate(means, inputs))["recommendations"]:
-        if one["cluster_id"] == inputs["cluster_id"]:
-            return int(one["metrics"]["replica"])
+async def _recommended_replicas(means: Means, inputs: Json) -> int:
+    """Return the number of replicas that the simulator recommends. Raise Refusal if the chosen cluster does
+    not fit.
+    """
+    for recommendation in (await _simulate(means, inputs))["recommendations"]:
+        if recommendation["cluster_id"] == inputs["cluster_id"]:
+            return int(recommendation["metrics"]["replica"])
     raise Refusal(400, "cluster_not_suggested", "This cluster cannot carry the model for so many users.")
 
 
 @page("POST /models/deploy-workflow")
 async def deploy(visit: Visit) -> Json:
-    """One step of the form. Its start stores the deployment, which reserves the name."""
+    """Handle one step of the deployment form. Submitting it stores the endpoint, which reserves its name."""
     caller, form, means = await visit.caller(), await visit.read(Deployment), visit.means
     async with means.store.rows() as rows:
-        before = await form.workflow(rows, caller)
-        inputs = before["inputs"]
-        inputs |= await _check(rows, caller, inputs)
+        draft = await form.workflow(rows, caller)
+        inputs = draft["inputs"]
+        inputs |= await _validate_and_lock(rows, caller, inputs)
         if "cluster_id" in inputs and (form.cluster_id or form.model_id or form.deploy_config):
-            inputs["replicas"] = await _replicas(means, inputs)
+            inputs["replicas"] = await _recommended_replicas(means, inputs)
         if form.trigger_workflow:
             names = ("endpoint_name", "project_id", "model_id", "cluster", "replicas")
             workflows.demand_inputs(inputs, *names)
-            told = [*(inputs[name] for name in names), inputs["deploy_config"]["concurrent_requests"]]
-            inputs["endpoint"] = await rows.the("deployment", NEW, before["id"], *told)
-        workflow = await form.store(rows, before)
+            values = [*(inputs[name] for name in names), inputs["deploy_config"]["concurrent_requests"]]
+            inputs["endpoint"] = await rows.the("deployment", NEW, draft["id"], *values)
+        workflow = await form.store(rows, draft)
     if form.trigger_workflow:
-        await orders.start(means, workflow, before["current_step"])
+        await orders.start(means, workflow, draft["current_step"])
     return workflows.shown(workflow)
 
 
 @page("POST /models/cancel-deployment")
 async def cancel(visit: Visit) -> Json:
-    """See workflows.cancel."""
+    """Cancel a running workflow that deploys a model."""
     return await workflows.cancel(visit, kinds.DEPLOYMENT, "/deployment")
 
 
 @page("GET /endpoints/")
 async def listed(visit: Visit) -> Json:
-    """Of one project."""
-    caller, asked = await visit.caller(), visit.query(OfProject)
+    """List the deployed models of one project."""
+    caller, query = await visit.caller(), visit.query(OfProject)
     async with visit.means.store.rows() as rows:
-        await caller.project(rows, asked.project_id)
-        return asked.of("endpoints", await rows.all(LISTED, asked.project_id, None))
+        await caller.project(rows, query.project_id)
+        return query.of("endpoints", await rows.all(LISTED, query.project_id, None))
 
 
 @page("GET /endpoints/{id:uuid}/model-cluster-detail")
 async def read(visit: Visit) -> Json:
-    """For the members of its project."""
+    """Return the details of a deployed model to a member of its project."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
         endpoint = await rows.the("deployment", LISTED, None, visit.id)
@@ -189,12 +205,12 @@ async def read(visit: Visit) -> Json:
 
 @page("POST /endpoints/{id:uuid}/delete-workflow")
 async def delete(visit: Visit) -> Json:
-    """The route goes at once, the workload after it."""
+    """Start the removal of a deployed model. Its gateway route is removed at once, and its pods afterwards."""
     caller = await visit.caller()
-    finding = """SELECT endpoint.*, cluster.cluster_id::text AS there FROM endpoint
+    lock_endpoint = """SELECT endpoint.*, cluster.cluster_id::text AS there FROM endpoint
       JOIN cluster ON cluster.id = endpoint.cluster_id WHERE endpoint.id = %s FOR UPDATE OF endpoint"""
     async with visit.means.store.rows() as rows:
-        endpoint = await rows.the("deployment", finding, visit.id)
+        endpoint = await rows.the("deployment", lock_endpoint, visit.id)
         if not caller.sees_all:
             await caller.project(rows, endpoint["project_id"])
         if endpoint["status"] == "deploying":

@@ -1,4 +1,4 @@
-"""What the application works with, and who is asking it."""
+"""What all of budapp's route handlers share: clients, request validation and authentication."""
 
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
@@ -21,13 +21,13 @@ from bud_stack.settings import Cached, Stored, Trusted
 from bud_stack.store import Rows, Store
 from bud_stack.web import Json, Others
 
-CONNECTIONS = 8  # three instances, and one more in a release, leave half of the database's 80 to the others
+CONNECTIONS = 8  # three pods, plus one during a rollout, leave half of the database's 80 to the other services
 SESSION = """SELECT account.*, ended_at IS NULL AS open FROM session JOIN account ON account.id = user_id
   WHERE session.id = %s"""
 
 
 class Application(Trusted, Cached, Stored):
-    """Of this program."""
+    """The settings of budapp."""
 
     service_name: str = "budapp"
     port: int = 9082
@@ -37,35 +37,38 @@ class Application(Trusted, Cached, Stored):
 
 
 class Means:
-    """Database, cache, keys and the other services."""
+    """The clients for PostgreSQL, Redis and the other services, and the keys for signing and encryption."""
 
     def __init__(self, settings: Application) -> None:
-        self.settings, self.store, self.others = settings, Store(settings, CONNECTIONS), Others(settings)
+        self.settings = settings
+        self.store = Store(settings, CONNECTIONS)
+        self.others = Others(settings)
         self.cache: Any = Redis(**messages.place_of_cache(settings))
         self.tables: Any = Redis(**messages.place_of_cache(settings, messages.GATEWAY_TABLES))
         self.tokens = Tokens(settings.jwt_private_key.get_secret_value())
         self.safe = Fernet(settings.fernet_key.get_secret_value())
         self._sidecar = calls.client(settings.dapr_url, sidecar.ANSWER_S, verify=False)  # plain HTTP
 
-    async def send(self, topic: str, name: str, data: Any) -> None:
-        """A message under this id. Raises Refusal 503."""
-        with _needing_cache():
+    async def send(self, topic: str, message_id: str, data: Any) -> None:
+        """Publish a message through Dapr or directly to Redis. Raise Refusal 503 if that fails."""
+        with _cache_errors_as_503():
             if self.settings.dapr_url:
-                (await self._sidecar.post(**sidecar.message(topic, name, data))).raise_for_status()
+                (await self._sidecar.post(**sidecar.message(topic, message_id, data))).raise_for_status()
             else:
-                await direct.publish(self.cache, self.settings.service_name, topic, name, data)
+                await direct.publish(self.cache, self.settings.service_name, topic, message_id, data)
 
     async def shared(self, key: str) -> Any:
-        """A value that some service has stored; None when there is none. Raises Refusal 503."""
-        with _needing_cache():
+        """Return a value from the services' shared state store, or None. Raise Refusal 503 if the store is down."""
+        with _cache_errors_as_503():
             if not self.settings.dapr_url:
                 return await direct.kept(self.cache, key)
-            answer = (await self._sidecar.get(f"{sidecar.VALUES}/{key}")).raise_for_status()
-        return answer.json() if answer.content else None
+            response = (await self._sidecar.get(f"{sidecar.VALUES}/{key}")).raise_for_status()
+        return response.json() if response.content else None
 
 
 @contextmanager
-def _needing_cache() -> Iterator[None]:
+def _cache_errors_as_503() -> Iterator[None]:
+    """Turn errors from Redis or the Dapr sidecar into Refusal 503."""
     try:
         yield
     except (httpx.HTTPError, RedisError) as error:
@@ -73,21 +76,21 @@ def _needing_cache() -> Iterator[None]:
 
 
 class Form(BaseModel):
-    """What people send: the fields say of which type each is, `mistakes` what else must hold."""
+    """The base class of request bodies and queries. The fields check types, and `mistakes` checks all other rules."""
 
     def mistakes(self) -> dict[str, str]:
-        """Field -> what is wrong with it."""
+        """Return the validation errors, as field -> the rule that it breaks."""
         return {}
 
 
 class Leaf(Form):
-    """One page of a list."""
+    """The query parameters that select one page of a list."""
 
     page: int = Field(1, ge=1)
-    limit: int = Field(10, ge=1, le=100)  # entries of a page, and of the longest one
+    limit: int = Field(10, ge=1, le=100)  # entries per page
 
     def of(self, name: str, entries: list[Any]) -> Json:
-        """The answer with it."""
+        """Return the response body that has the requested page of the entries under the key `name`."""
         first = (self.page - 1) * self.limit
         return {name: entries[first : first + self.limit], "page": self.page, "total_record": len(entries)}
 
@@ -96,26 +99,26 @@ F = TypeVar("F", bound=Form)
 
 
 def checked(form: F) -> F:
-    """Raises Refusal 422, which names every field that is wrong."""
-    if not sabotaged("input-rules-off") and (found := form.mistakes()):
-        raise pages.invalid(*({"field": field, "reason": reason} for field, reason in found.items()))
+    """Return the form if it is valid. Otherwise raise Refusal 422, which names every invalid field."""
+    if not sabotaged("input-rules-off") and (errors := form.mistakes()):
+        raise pages.invalid(*({"field": field, "reason": reason} for field, reason in errors.items()))
     return form
 
 
 def broken(**rules: tuple[object, str]) -> dict[str, str]:
-    """The fields whose rule does not hold, each with what it says."""
-    return {field: says for field, (holds, says) in rules.items() if not holds}
+    """Return field -> message for the rules that are broken. Each keyword is `field=(is_valid, message)`."""
+    return {field: message for field, (is_valid, message) in rules.items() if not is_valid}
 
 
 @dataclass(frozen=True)
 class Caller:
-    """Somebody who is logged in."""
+    """The authenticated user who has sent a request."""
 
     account: Json
 
     @property
     def id(self) -> Any:
-        """Of the account."""
+        """The id of the caller's account."""
         return self.account["id"]
 
     @property
@@ -125,46 +128,52 @@ class Caller:
 
     @property
     def sees_all(self) -> bool:
-        """Whether it does not matter whose something is."""
+        """Whether the caller may access the resources of all users."""
         return self.is_admin or bool(sabotaged("ownership-unchecked"))
 
-    async def project(self, rows: Rows, project: Any, *, locked: bool = False) -> Json:
-        """One that is this caller's business; nobody removes it meanwhile. Raises Refusal 404 or 403."""
+    async def project(self, rows: Rows, project_id: Any, *, locked: bool = False) -> Json:
+        """Return a project that the caller may access, or raise Refusal 404 or 403.
+
+        It cannot be deleted until the transaction ends. With `locked`, its row is locked for an update.
+        """
         lock = "FOR UPDATE" if locked else "FOR KEY SHARE"
-        row = await rows.the("project", f"SELECT * FROM project WHERE id = %s AND status = 'active' {lock}", project)  # noqa: S608
-        member = "SELECT 1 FROM project_user WHERE project_id = %s AND user_id = %s"
-        if not self.sees_all and not await rows.first(member, project, self.id):
+        query = f"SELECT * FROM project WHERE id = %s AND status = 'active' {lock}"  # noqa: S608
+        row = await rows.the("project", query, project_id)
+        membership_query = "SELECT 1 FROM project_user WHERE project_id = %s AND user_id = %s"
+        if not self.sees_all and not await rows.first(membership_query, project_id, self.id):
             raise forbidden()
         return row
 
 
 def forbidden() -> Refusal:
-    """For what is somebody else's business."""
+    """Return the 403 error for a caller who lacks permission."""
     return Refusal(403, "forbidden", "You are not allowed to do this.")
 
 
 @dataclass(frozen=True)
 class Visit:
-    """One request."""
+    """One HTTP request, with the clients that its handler needs."""
 
     means: Means
     request: Request
 
     @property
     def id(self) -> Any:
-        """Of the thing that its path names."""
+        """The `id` parameter of the request's path."""
         return self.request.path_params["id"]
 
-    async def read(self, shape: type[F]) -> F:
-        """Its body. Raises Refusal 422."""
-        return checked(await pages.read(self.request, shape))
+    async def read(self, form_class: type[F]) -> F:
+        """Parse and validate the request's body. Raise Refusal 422 if it is invalid."""
+        return checked(await pages.read(self.request, form_class))
 
-    def query(self, shape: type[F]) -> F:
-        """What follows its path. Raises Refusal 422."""
-        return pages.taken(shape, dict(self.request.query_params))
+    def query(self, form_class: type[F]) -> F:
+        """Parse the request's query parameters. Raise Refusal 422 if they are invalid."""
+        return pages.taken(form_class, dict(self.request.query_params))
 
     async def caller(self, *, admin: bool = False) -> Caller:
-        """Whose session it has. Raises Refusal 401, and 403 when an administrator is needed and this is none."""
+        """Authenticate the request. Raise Refusal 401 without a valid session, or 403 if `admin` is required and not
+        met.
+        """
         claims = self.means.tokens.read(self.request.headers.get("authorization", "").removeprefix("Bearer "), "access")
         if claims is None:
             raise Refusal(401, "no_session", "Please log in first.")
@@ -181,6 +190,6 @@ Page = Callable[[Visit], Awaitable[Any]]
 PAGES: dict[str, Page] = {}
 
 
-def page(asked: str) -> Callable[[Page], Page]:
-    """Makes a function the page under a method and a path."""
-    return lambda answer: PAGES.setdefault(asked, answer)
+def page(route: str) -> Callable[[Page], Page]:
+    """Return a decorator that registers the handler for a route, such as "GET /users/me"."""
+    return lambda handler: PAGES.setdefault(route, handler)

@@ -1,4 +1,4 @@
-"""The catalogue: models that can be deployed, and those in the cloud that operators add."""
+"""The routes for the catalogue, which lists deployable models and the cloud models that operators add."""
 
 from typing import ClassVar, Literal
 from uuid import UUID, uuid4
@@ -16,18 +16,18 @@ LISTED = """SELECT jsonb_build_object('id', id, 'name', name, 'uri', uri, 'sourc
   provider_type, 'tags', tags) AS model,
   (SELECT count(*) FROM endpoint WHERE model_id = model.id AND status <> 'deleted') AS endpoints_count
   FROM model WHERE status = 'active' AND coalesce(id = %s, true) AND coalesce(name = %s, true) ORDER BY name"""
-TAKING_OVER = 7002  # number of the lock: every instance does it
+TAKING_OVER = 7002  # id of the advisory lock; it is needed because every pod syncs the catalogue
 NEW = "INSERT INTO model (id, name, uri, source, provider_type, tags) VALUES (%s, %s, %s, %s, %s, %s)"
 
 
 class Named(Leaf):
-    """Which list."""
+    """The query parameters of the model list, with an optional filter by name."""
 
     name: str | None = None
 
 
 class CloudModel(workflows.Step):
-    """The form for a model in the cloud."""
+    """One step of the form that adds a cloud model."""
 
     kind: ClassVar[str] = "cloud_model_onboarding"
     total: ClassVar[int] = 6
@@ -40,33 +40,33 @@ class CloudModel(workflows.Step):
     tags: list[Json] | None = None
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
-        named = self.name is None or 0 < len(self.name.strip()) <= LONGEST
-        return super().mistakes() | broken(name=(named, "1 to 100 characters"))
+        """Return the validation errors of the step number and the name, by field."""
+        is_valid_name = self.name is None or 0 < len(self.name.strip()) <= LONGEST
+        return super().mistakes() | broken(name=(is_valid_name, "1 to 100 characters"))
 
 
 async def take_over(means: Means) -> None:
-    """Whatever the model service offers is in the catalogue; one that was removed comes back as a new one."""
+    """Add the model service's models to the catalogue where missing. A deleted model comes back with a new id."""
     offered = (await means.others.ask("budmodel", "GET /model-info/catalogue"))["models"]
     async with means.store.rows() as rows:
         await rows.all("SELECT pg_advisory_xact_lock(%s)", TAKING_OVER)
-        there = {row["uri"] for row in await rows.all("SELECT uri FROM model WHERE status = 'active'")}
-        for uri in {one["uri"] for one in offered} - there:
+        known_uris = {row["uri"] for row in await rows.all("SELECT uri FROM model WHERE status = 'active'")}
+        for uri in {entry["uri"] for entry in offered} - known_uris:
             await rows.all(NEW, uuid4(), uri, uri, "local", "disk", Jsonb([]))
 
 
 @page("GET /models/")
 async def listed(visit: Visit) -> Json:
-    """For administrators."""
+    """List the models of the catalogue. For administrators only."""
     await visit.caller(admin=True)
-    asked = visit.query(Named)
+    query = visit.query(Named)
     async with visit.means.store.rows() as rows:
-        return asked.of("models", await rows.all(LISTED, None, asked.name))
+        return query.of("models", await rows.all(LISTED, None, query.name))
 
 
 @page("GET /models/providers")
 async def providers(visit: Visit) -> Json:
-    """Of models in the cloud."""
+    """List the providers of cloud models. For administrators only."""
     await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         return visit.query(Leaf).of("providers", await rows.all("SELECT * FROM provider ORDER BY name"))
@@ -74,7 +74,7 @@ async def providers(visit: Visit) -> Json:
 
 @page("GET /models/{id:uuid}")
 async def read(visit: Visit) -> Json:
-    """For administrators."""
+    """Return one model of the catalogue. For administrators only."""
     await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         return await rows.the("model", LISTED, visit.id, None)
@@ -82,7 +82,7 @@ async def read(visit: Visit) -> Json:
 
 @page("DELETE /models/{id:uuid}")
 async def delete(visit: Visit) -> Json:
-    """Unless it is deployed."""
+    """Delete a model from the catalogue, unless it is deployed. For administrators only."""
     await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         await rows.the("model", "SELECT 1 FROM model WHERE id = %s AND status = 'active' FOR UPDATE", visit.id)
@@ -93,34 +93,38 @@ async def delete(visit: Visit) -> Json:
 
 @page("POST /models/cloud-model-workflow")
 async def add_cloud_model(visit: Visit) -> Json:
-    """The model is stored with the end of its workflow. One that cannot be added fails it, with the reason."""
+    """Handle one step of the cloud model form. Submitting it stores the model, or fails the workflow with
+    the reason.
+    """
     caller, form, means = await visit.caller(admin=True), await visit.read(CloudModel), visit.means
     async with means.store.rows() as rows:
         workflow = await form.workflow(rows, caller)
         if form.trigger_workflow:
             workflows.demand_inputs(workflow["inputs"], "provider_id", "name", "uri")
-            await _claim(rows, workflow["inputs"])
+            await _reserve_name_and_uri(rows, workflow["inputs"])
         workflow = await form.store(rows, workflow)
     if not form.trigger_workflow:
         return workflows.shown(workflow)
-    model = uuid4()
+    model_id = uuid4()
     try:
-        await _demand_known(means, workflow["inputs"]["uri"])
-        await rules.keep(lambda: _store(means, workflow, model))
+        await _require_known_uri(means, workflow["inputs"]["uri"])
+        await rules.keep(lambda: _store_cloud_model(means, workflow, model_id))
     except Refusal as refusal:
         async with means.store.rows() as rows:
-            failing = "UPDATE workflow SET status = 'failed', reason = %s WHERE id = %s AND status = 'in_progress'"
-            await rows.all(failing, refusal.message, workflow["id"])
+            mark_failed = "UPDATE workflow SET status = 'failed', reason = %s WHERE id = %s AND status = 'in_progress'"
+            await rows.all(mark_failed, refusal.message, workflow["id"])
         raise
-    return workflows.shown(workflow | {"status": "completed", "inputs": workflow["inputs"] | {"model_id": model}})
+    return workflows.shown(workflow | {"status": "completed", "inputs": workflow["inputs"] | {"model_id": model_id}})
 
 
-async def _claim(rows: Rows, inputs: Json) -> None:
+async def _reserve_name_and_uri(rows: Rows, inputs: Json) -> None:
+    """Reserve the model's name and URI until the transaction ends. Raise Refusal 400 if either is taken."""
     await rules.claim(rows, "model", inputs["name"])
     await rules.claim(rows, "origin", inputs["uri"])
 
 
-async def _demand_known(means: Means, uri: str) -> None:
+async def _require_known_uri(means: Means, uri: str) -> None:
+    """Raise Refusal unless the model service recognizes this cloud model's URI."""
     try:
         await means.others.ask("budmodel", "POST /model-info/cloud-model/extract", json={"model_uri": uri})
     except Away:
@@ -130,11 +134,14 @@ async def _demand_known(means: Means, uri: str) -> None:
         raise Refusal(400, "unknown_origin", "The model comes from an unknown origin.") from None
 
 
-async def _store(means: Means, workflow: Json, model: UUID) -> None:
+async def _store_cloud_model(means: Means, workflow: Json, model_id: UUID) -> None:
+    """Store the cloud model and complete its workflow, in one transaction."""
     inputs = workflow["inputs"]
     async with means.store.rows() as rows:
-        await _claim(rows, inputs)
+        await _reserve_name_and_uri(rows, inputs)
         source = (await rows.the("provider", "SELECT type FROM provider WHERE id = %s", inputs["provider_id"]))["type"]
-        await rows.all(NEW, model, inputs["name"], inputs["uri"], source, "cloud_model", Jsonb(inputs.get("tags", [])))
-        ending = "UPDATE workflow SET status = 'completed', inputs = inputs || %s WHERE id = %s"
-        await rows.all(ending, {"model_id": str(model)}, workflow["id"])
+        await rows.all(
+            NEW, model_id, inputs["name"], inputs["uri"], source, "cloud_model", Jsonb(inputs.get("tags", []))
+        )
+        mark_completed = "UPDATE workflow SET status = 'completed', inputs = inputs || %s WHERE id = %s"
+        await rows.all(mark_completed, {"model_id": str(model_id)}, workflow["id"])

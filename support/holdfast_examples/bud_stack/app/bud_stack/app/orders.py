@@ -1,4 +1,4 @@
-"""What budcluster is told to do. An order is stored before it is sent, and sent again until it is answered."""
+"""Sends job requests to budcluster. Each is stored first, and then retried until budcluster responds."""
 
 import json
 import logging
@@ -12,7 +12,7 @@ from bud_stack.app import rules
 from bud_stack.app.means import Means
 from bud_stack.web import Away, Json
 
-# The path of each kind of order, and which inputs of its workflow it has.
+# Workflow type -> budcluster's path, and the workflow's inputs that the request contains.
 ORDERS = {
     kinds.ONBOARDING: ("/cluster", ("name",)),
     kinds.DEPLOYMENT: ("/deployment", ("cluster_id", "endpoint_name", "model", "replicas")),
@@ -23,61 +23,66 @@ UNANSWERED = """SELECT * FROM workflow WHERE accepted_at IS NULL AND type = ANY(
   AND triggered_at < now() - make_interval(secs => %s)"""
 
 
-async def _send(means: Means, workflow: Json) -> None:
-    """Raises Refusal unless budcluster has accepted it."""
-    path, names = ORDERS[workflow["type"]]
-    order = {name: workflow["inputs"][name] for name in names}
-    order |= {"notification_metadata": {"workflow_id": str(workflow["id"])}}
-    content: Json = {"json": order}
+async def _send_job_request(means: Means, workflow: Json) -> None:
+    """Send a workflow's job request to budcluster. Raise Refusal unless it is accepted."""
+    path, input_names = ORDERS[workflow["type"]]
+    body = {name: workflow["inputs"][name] for name in input_names}
+    body |= {"notification_metadata": {"workflow_id": str(workflow["id"])}}
+    options: Json = {"json": body}
     if workflow["access_file"]:
         file = ("configuration.yaml", means.safe.decrypt(workflow["access_file"]))
-        content = {"data": {"cluster_create_request": json.dumps(order)}, "files": {"configuration": file}}
+        options = {"data": {"cluster_create_request": json.dumps(body)}, "files": {"configuration": file}}
     key = f"{workflow['id']}:{workflow['type']}"
-    for one in [key, f"{key}:again"] if sabotaged("invocation-repeated") else [key]:
-        await means.others.ask("budcluster", f"POST {path}", headers={"idempotency-key": one}, **content)
+    idempotency_keys = [key, f"{key}:again"] if sabotaged("invocation-repeated") else [key]
+    for idempotency_key in idempotency_keys:
+        await means.others.ask("budcluster", f"POST {path}", headers={"idempotency-key": idempotency_key}, **options)
 
 
-async def _accepted(means: Means, workflow: Json) -> None:
+async def _mark_acknowledged(means: Means, workflow: Json) -> None:
+    """Record that budcluster has responded, which ends the retries, and drop the stored kubeconfig."""
     async with means.store.rows() as rows:
         await rows.all("UPDATE workflow SET accepted_at = now(), access_file = NULL WHERE id = %s", workflow["id"])
 
 
-async def start(means: Means, workflow: Json, step_before: int) -> None:
-    """Sends the order for something new. Raises Refusal when it is certain that no work has begun.
+async def start(means: Means, workflow: Json, previous_step: int) -> None:
+    """Request the job that adds a cluster or deploys a model.
 
-    The workflow is then as it was before its start.
+    If the job has certainly not started, put the form back to its previous step and raise Refusal. If that is
+    uncertain, leave the request to be retried.
     """
     try:
-        await _send(means, workflow)
+        await _send_job_request(means, workflow)
     except Refusal as refusal:
         if (isinstance(refusal, Away) and refusal.arrived) or not rules.failures_count():
             log.event("order_unanswered", "it is sent again", logging.WARNING, workflow_id=str(workflow["id"]))
             return
         async with means.store.rows() as rows:
-            back = "UPDATE workflow SET triggered_at = NULL, current_step = %s WHERE id = %s"
-            await rows.all(back, step_before, workflow["id"])
+            undo_submission = "UPDATE workflow SET triggered_at = NULL, current_step = %s WHERE id = %s"
+            await rows.all(undo_submission, previous_step, workflow["id"])
             await rows.all("DELETE FROM endpoint WHERE workflow_id = %s", workflow["id"])
         raise
-    await _accepted(means, workflow)
+    await _mark_acknowledged(means, workflow)
 
 
 async def insist(means: Means, workflow: Json) -> None:
-    """Sends an order that cannot be taken back; one that budcluster refuses fails its workflow."""
+    """Send a job request that cannot be undone. If budcluster is down it is retried later; a rejection fails the
+    workflow.
+    """
     try:
-        await _send(means, workflow)
+        await _send_job_request(means, workflow)
     except Away:
         return
     except Refusal as refusal:
         async with means.store.rows() as rows:
-            failing = "UPDATE workflow SET status = 'failed', reason = %s WHERE id = %s AND status = 'in_progress'"
-            if await rows.first(f"{failing} RETURNING id", refusal.message, workflow["id"]):
+            mark_failed = "UPDATE workflow SET status = 'failed', reason = %s WHERE id = %s AND status = 'in_progress'"
+            if await rows.first(f"{mark_failed} RETURNING id", refusal.message, workflow["id"]):
                 await rows.all("UPDATE endpoint SET status = 'deleted' WHERE workflow_id = %s", workflow["id"])
-    await _accepted(means, workflow)
+    await _mark_acknowledged(means, workflow)
 
 
 async def repeat(means: Means) -> None:
-    """Every order whose first sender has given up."""
+    """Retry each job request that budcluster has not acknowledged, once its first attempt must have timed out."""
     async with means.store.rows() as rows:
-        waiting = await rows.all(UNANSWERED, list(ORDERS), means.settings.call_timeout_s + 1)  # and a second more
-    for workflow in waiting:
+        unacknowledged = await rows.all(UNANSWERED, list(ORDERS), means.settings.call_timeout_s + 1)
+    for workflow in unacknowledged:
         await insist(means, workflow)

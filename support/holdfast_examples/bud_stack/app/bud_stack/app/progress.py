@@ -1,4 +1,4 @@
-"""What budcluster tells. Messages may come twice, late or in another order; progress only moves forward."""
+"""Handles budcluster's messages. They may be duplicated, late or out of order, so progress only ever moves forward."""
 
 import logging
 from typing import Any, Literal
@@ -15,8 +15,8 @@ from bud_stack.kinds import COMPLETED, FAILED, STARTED, TERMINATED
 from bud_stack.store import Rows
 from bud_stack.web import Json
 
-RANKS = {STARTED: 1, "RUNNING": 2, COMPLETED: 3, FAILED: 3, TERMINATED: 3}  # a step only ever rises
-# What changes its status when its workflow is long over, and from which ones.
+RANKS = {STARTED: 1, "RUNNING": 2, COMPLETED: 3, FAILED: 3, TERMINATED: 3}  # a step's rank may only increase
+# Events that follow the end of a workflow -> the table to update, and the statuses that may be overwritten.
 WATCHED = {
     kinds.CLUSTER_STATUS: ("cluster", ["available", "not_available"]),
     kinds.DEPLOYMENT_STATUS: ("endpoint", ["running", "unhealthy"]),
@@ -26,7 +26,7 @@ CLUSTER = """INSERT INTO cluster (cluster_id, workflow_id, name, cpu_count, tota
 
 
 class Content(BaseModel):
-    """How something stands."""
+    """The status that a message reports for a step, a cluster or a deployed model."""
 
     status: Literal[
         "STARTED", "RUNNING", "COMPLETED", "FAILED", "TERMINATED",
@@ -37,7 +37,7 @@ class Content(BaseModel):
 
 
 class Payload(BaseModel):
-    """What a message is about."""
+    """The payload of a message from budcluster."""
 
     workflow_id: UUID
     event: str
@@ -45,100 +45,124 @@ class Payload(BaseModel):
 
 
 class Event(Form):
-    """A message, as the sidecar brings it."""
+    """A CloudEvent, as the Dapr sidecar delivers it."""
 
     id: str
     data: Any = None
 
 
-async def handle(means: Means, name: str, data: Any) -> None:
-    """In one transaction; one whose id is known does nothing. Raises ValueError or LookupError when unreadable."""
-    told = Payload.model_validate(data["payload"])
-    about: Json = {"workflow_id": str(told.workflow_id), "step": told.event}
-    noting = "INSERT INTO workflow_event VALUES (%s, %s, %s, %s) ON CONFLICT DO NOTHING RETURNING 1"
+async def handle(means: Means, message_id: str, data: Any) -> None:
+    """Apply a message in one transaction, unless it is a duplicate. Raise ValueError or LookupError if it
+    is malformed.
+    """
+    payload = Payload.model_validate(data["payload"])
+    log_fields: Json = {"workflow_id": str(payload.workflow_id), "step": payload.event}
+    insert_event = "INSERT INTO workflow_event VALUES (%s, %s, %s, %s) ON CONFLICT DO NOTHING RETURNING 1"
     async with means.store.rows() as rows:
-        new = await rows.first(noting, name, told.workflow_id, told.event, told.content.status)
-        if told.content.status == FAILED and not rules.failures_count():
-            log.event("step_failed", told.content.message, logging.ERROR, **about)
+        is_new = await rows.first(insert_event, message_id, payload.workflow_id, payload.event, payload.content.status)
+        if payload.content.status == FAILED and not rules.failures_count():
+            log.event("step_failed", payload.content.message, logging.ERROR, **log_fields)
             return
-        counts = new and await (_watched if told.event in WATCHED else _progress)(means, rows, told)
-    log.event("message_handled" if counts else "event_ignored", f"{told.event} is {told.content.status}", **about)
+        if not is_new:
+            applied = False
+        elif payload.event in WATCHED:
+            applied = await _apply_status_change(means, rows, payload)
+        else:
+            applied = await _apply_progress(means, rows, payload)
+    log_event = "message_handled" if applied else "event_ignored"
+    log.event(log_event, f"{payload.event} is {payload.content.status}", **log_fields)
 
 
-async def _watched(means: Means, rows: Rows, told: Payload) -> bool:
-    (table, before), content = WATCHED[told.event], told.content
-    changing = f"""UPDATE {table} SET status = %s, reason = nullif(%s, ''), status_at = %s WHERE workflow_id = %s
+async def _apply_status_change(means: Means, rows: Rows, payload: Payload) -> bool:
+    """Update the status of a cluster or a deployed model. Return False if the message is outdated."""
+    table, from_statuses = WATCHED[payload.event]
+    content = payload.content
+    update = f"""UPDATE {table} SET status = %s, reason = nullif(%s, ''), status_at = %s WHERE workflow_id = %s
       AND status = ANY(%s) AND coalesce(status_at < %s, true) RETURNING id"""  # noqa: S608
-    at = content.result["at"]
-    changed = await rows.first(changing, content.status, content.message, at, told.workflow_id, before, at)
+    observed_at = content.result["at"]
+    changed = await rows.first(
+        update, content.status, content.message, observed_at, payload.workflow_id, from_statuses, observed_at
+    )
     await tables.write(means, rows)
     return bool(changed)
 
 
-async def _progress(means: Means, rows: Rows, told: Payload) -> bool:
-    started = "SELECT * FROM workflow WHERE id = %s AND triggered_at IS NOT NULL FOR UPDATE"
-    workflow, content = await rows.first(started, told.workflow_id), told.content
+async def _apply_progress(means: Means, rows: Rows, payload: Payload) -> bool:
+    """Update a workflow's steps, and end the workflow on its final message. Return whether anything changed."""
+    lock_workflow = "SELECT * FROM workflow WHERE id = %s AND triggered_at IS NOT NULL FOR UPDATE"
+    workflow = await rows.first(lock_workflow, payload.workflow_id)
+    content = payload.content
     if workflow is None or (rules.guarded() and workflow["status"] != "in_progress"):
         return False
-    last, steps = told.event == kinds.RESULTS, workflow["steps"]
-    news = content.result["steps"] if last else {told.event: {"status": content.status, "message": content.message}}
-    rising = {
-        name: {"title": name, **one}
-        for name, one in news.items()
-        if name in kinds.STEPS[workflow["type"]]
-        and not (rules.guarded() and name in steps and RANKS[one["status"]] <= RANKS[steps[name]["status"]])
-    }
-    await rows.all("UPDATE workflow SET steps = %s WHERE id = %s", steps | rising, workflow["id"])
-    if last:
-        await _end(rows, workflow, content)
+    is_final = payload.event == kinds.RESULTS
+    if is_final:
+        reported = content.result["steps"]
+    else:
+        reported = {payload.event: {"status": content.status, "message": content.message}}
+    steps = workflow["steps"]
+    advanced = {}
+    for name, step in reported.items():
+        if name not in kinds.STEPS[workflow["type"]]:
+            continue
+        if rules.guarded() and name in steps and RANKS[step["status"]] <= RANKS[steps[name]["status"]]:
+            continue
+        advanced[name] = {"title": name, **step}
+    await rows.all("UPDATE workflow SET steps = %s WHERE id = %s", steps | advanced, workflow["id"])
+    if is_final:
+        await _finish_workflow(rows, workflow, content)
         await tables.write(means, rows)
-    return last or bool(rising)
+    return is_final or bool(advanced)
 
 
-async def _end(rows: Rows, workflow: Json, content: Content) -> None:
-    kind, own, result, well = workflow["type"], workflow["id"], content.result, content.status == COMPLETED
-    made: Json = {}
+async def _finish_workflow(rows: Rows, workflow: Json, content: Content) -> None:
+    """Mark the workflow as completed or failed, and update the cluster or deployed model that it was about."""
+    kind = workflow["type"]
+    workflow_id = workflow["id"]
+    result = content.result
+    succeeded = content.status == COMPLETED
+    outputs: Json = {}
     if kind == kinds.DEPLOYMENT:
-        ending = (
+        statement = (
             "UPDATE endpoint SET status = %s, reason = nullif(%s, ''), namespace = %s, url = %s WHERE workflow_id = %s"
         )
-        where = (result.get("namespace"), result.get("url"))
-        await rows.all(ending, "running" if well else "deleted", content.message, *where, own)
-    elif kind == kinds.ONBOARDING and well:
+        location = (result.get("namespace"), result.get("url"))
+        await rows.all(statement, "running" if succeeded else "deleted", content.message, *location, workflow_id)
+    elif kind == kinds.ONBOARDING and succeeded:
         size = (result[name] for name in ("cpu_count", "total_nodes", "available_nodes"))
-        made = await rows.the("cluster", CLUSTER, result["id"], own, workflow["inputs"]["name"], *size)
-    elif well:
+        outputs = await rows.the("cluster", CLUSTER, result["id"], workflow_id, workflow["inputs"]["name"], *size)
+    elif succeeded:
         table = "cluster" if kind == kinds.CLUSTER_DELETION else "endpoint"
         await rows.all(f"UPDATE {table} SET status = 'deleted' WHERE id = %s", workflow["inputs"]["id"])  # noqa: S608
-    ending = "UPDATE workflow SET status = %s, reason = nullif(%s, ''), inputs = inputs || %s WHERE id = %s"
-    await rows.all(ending, "completed" if well else "failed", content.message, made, own)
+    statement = "UPDATE workflow SET status = %s, reason = nullif(%s, ''), inputs = inputs || %s WHERE id = %s"
+    await rows.all(statement, "completed" if succeeded else "failed", content.message, outputs, workflow_id)
 
 
 @page("GET /dapr/subscribe")
 async def subscriptions(_visit: Visit) -> list[Json]:
-    """What the sidecar is to bring."""
+    """Return the topics that the Dapr sidecar should deliver, and to which route."""
     return [{"pubsubname": sidecar.MESSAGES, "topic": sidecar.PROGRESS, "route": "/notifications"}]
 
 
 @page("POST /notifications")
 async def notified(visit: Visit) -> Json:
-    """Where the sidecar brings a message."""
+    """Accept a message that the Dapr sidecar delivers."""
     web.demand_service(visit.request, visit.means.settings)
     event = await visit.read(Event)
     await receive(visit.means, event.id, event.data)
     return {"object": "notification", "status": "SUCCESS"}
 
 
-async def receive(means: Means, name: str, data: Any) -> None:
-    """After a refusal the message comes again.
+async def receive(means: Means, message_id: str, data: Any) -> None:
+    """Handle a message. Raise Refusal to have it delivered again.
 
-    What cannot be read is set aside here: Dapr's own dead letters would also take those whose receiver was away.
+    A malformed message goes to the dead-letter topic from here. Dapr's own dead-lettering would also take valid
+    messages that arrive while this service is down.
     """
     try:
-        await handle(means, name, data)
+        await handle(means, message_id, data)
     except Refusal:
         if not messages.confirms_at_once():
             raise
     except (LookupError, TypeError, ValueError) as error:
-        log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=name)
-        await means.send(sidecar.SET_ASIDE, name, {"id": name, "data": data, "error": type(error).__name__})
+        log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=message_id)
+        await means.send(sidecar.SET_ASIDE, message_id, {"id": message_id, "data": data, "error": type(error).__name__})

@@ -1,4 +1,4 @@
-"""Projects, their access keys, and their usage."""
+"""The routes for projects, their API keys, and their usage."""
 
 import secrets
 from typing import Any, Literal
@@ -25,31 +25,31 @@ KEY = """INSERT INTO credential (name, project_id, user_id, hashed_key, last_cha
 
 
 class Project(Form):
-    """What people say of one."""
+    """The body of a request that creates or changes a project."""
 
     name: str
     description: str | None = None
     tags: list[Json] | None = None
 
     def mistakes(self) -> dict[str, str]:
-        """See Form."""
+        """Return the validation error of the name, by field."""
         return broken(name=(0 < len(self.name.strip()) <= LONGEST, "1 to 100 characters"))
 
 
 class Member(Form):
-    """Somebody who has an account."""
+    """A user to add to a project."""
 
     user_id: UUID
 
 
 class Members(Form):
-    """Who is to be added."""
+    """The body of a request that adds users to a project."""
 
     users: list[Member]
 
 
 class Key(Form):
-    """A new one."""
+    """The body of a request that creates an API key."""
 
     name: str
     project_id: UUID
@@ -57,77 +57,79 @@ class Key(Form):
 
 
 class OfProject(Leaf):
-    """Which list."""
+    """The query parameters of a list that belongs to one project."""
 
     project_id: UUID
 
 
 class Usage(Form):
-    """The usage service reads it."""
+    """The body of a usage query. It is passed on to the usage service, which validates it."""
 
     model_config = ConfigDict(extra="allow")
 
 
-def _told(project: Json) -> Json:
+def _project_response(project: Json) -> Json:
+    """Return the response body for a project's database row."""
     return {"object": "project", "project": {name: project[name] for name in SHOWN}}
 
 
-async def make(rows: Rows, account: Any, form: Project) -> Json:
-    """A project whose only member is whoever has made it."""
-    new = "INSERT INTO project (name, description, tags, created_by) VALUES (%s, %s, %s, %s) RETURNING *"
-    project = await rows.the("project", new, form.name, form.description, Jsonb(form.tags or []), account)
-    await rows.all("INSERT INTO project_user VALUES (%s, %s)", project["id"], account)
+async def make(rows: Rows, account_id: Any, form: Project) -> Json:
+    """Insert a project with its creator as the only member, and return its row."""
+    insert = "INSERT INTO project (name, description, tags, created_by) VALUES (%s, %s, %s, %s) RETURNING *"
+    project = await rows.the("project", insert, form.name, form.description, Jsonb(form.tags or []), account_id)
+    await rows.all("INSERT INTO project_user VALUES (%s, %s)", project["id"], account_id)
     return project
 
 
 @page("POST /projects/")
 async def create(visit: Visit) -> Json:
-    """Under a name that none of the caller's own has."""
+    """Create a project. Its name must be unique among those that the caller has created."""
     caller, form = await visit.caller(), await visit.read(Project)
 
     async def store() -> Json:
         async with visit.means.store.rows() as rows:
             await rules.claim(rows, "project", form.name, caller.id)
-            return _told(await make(rows, caller.id, form))
+            return _project_response(await make(rows, caller.id, form))
 
     if sabotaged("projects-stored-late"):
-        later(store, 3)  # seconds: some are always waiting when the database goes
+        later(store, 3)  # seconds: long enough that some are always pending when the database fails
         return {"object": "project", "project": {"id": uuid4(), "name": form.name}}
     return await store()
 
 
 @page("GET /projects/")
 async def listed(visit: Visit) -> Json:
-    """Those that are the caller's business."""
+    """List the projects that the caller may access."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
-        found = await rows.all(VISIBLE, caller.sees_all, caller.id)
-    return visit.query(Leaf).of("projects", [_told(one) | {"endpoints_count": one["endpoints_count"]} for one in found])
+        projects = await rows.all(VISIBLE, caller.sees_all, caller.id)
+    entries = [_project_response(project) | {"endpoints_count": project["endpoints_count"]} for project in projects]
+    return visit.query(Leaf).of("projects", entries)
 
 
 @page("GET /projects/{id:uuid}")
 async def read(visit: Visit) -> Json:
-    """For its members."""
+    """Return a project to one of its members."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
-        return _told(await caller.project(rows, visit.id))
+        return _project_response(await caller.project(rows, visit.id))
 
 
 @page("PATCH /projects/{id:uuid}")
 async def change(visit: Visit) -> Json:
-    """Its name, and its description if there is one."""
+    """Update a project's name, and its description if one is given."""
     caller, form = await visit.caller(), await visit.read(Project)
-    changing = "UPDATE project SET name = %s, description = coalesce(%s, description) WHERE id = %s RETURNING *"
+    update = "UPDATE project SET name = %s, description = coalesce(%s, description) WHERE id = %s RETURNING *"
     async with visit.means.store.rows() as rows:
         project = await caller.project(rows, visit.id, locked=True)
         if form.name.lower() != project["name"].lower():
             await rules.claim(rows, "project", form.name, project["created_by"])
-        return _told(await rows.the("project", changing, form.name, form.description, visit.id))
+        return _project_response(await rows.the("project", update, form.name, form.description, visit.id))
 
 
 @page("DELETE /projects/{id:uuid}")
 async def delete(visit: Visit) -> Json:
-    """Unless a model runs for it; its keys end."""
+    """Delete a project and revoke its API keys, unless it has a deployed model."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
         await caller.project(rows, visit.id, locked=True)
@@ -140,43 +142,49 @@ async def delete(visit: Visit) -> Json:
 
 @page("POST /projects/{id:uuid}/add-users")
 async def add_members(visit: Visit) -> Json:
-    """For those who are members already."""
+    """Add users to a project of which the caller is a member."""
     caller, form = await visit.caller(), await visit.read(Members)
     async with visit.means.store.rows() as rows:
         project = await caller.project(rows, visit.id)
-        for one in form.users:
-            await rows.the("account", "SELECT 1 FROM account WHERE id = %s AND status = 'active'", one.user_id)
-            await rows.all("INSERT INTO project_user VALUES (%s, %s) ON CONFLICT DO NOTHING", visit.id, one.user_id)
-    return _told(project)
+        for member in form.users:
+            await rows.the("account", "SELECT 1 FROM account WHERE id = %s AND status = 'active'", member.user_id)
+            await rows.all("INSERT INTO project_user VALUES (%s, %s) ON CONFLICT DO NOTHING", visit.id, member.user_id)
+    return _project_response(project)
 
 
 @page("POST /credentials/")
 async def make_key(visit: Visit) -> Json:
-    """It is shown this once."""
+    """Create an API key for a project. Only this response ever contains the key."""
     caller, form = await visit.caller(), await visit.read(Key)
-    key = f"bud_client_{secrets.token_urlsafe(32)}"  # bytes
+    key = f"bud_client_{secrets.token_urlsafe(32)}"
     async with visit.means.store.rows() as rows:
         await caller.project(rows, form.project_id)
         row = await rows.the("key", KEY, form.name, form.project_id, caller.id, digest(key), key[-4:], form.expiry)
         await tables.write(visit.means, rows)
-    told = {"id": row["id"], "name": form.name, "key": key, "project_id": form.project_id, "expiry": row["expires_at"]}
-    return {"object": "credential", "result": told}
+    result = {
+        "id": row["id"],
+        "name": form.name,
+        "key": key,
+        "project_id": form.project_id,
+        "expiry": row["expires_at"],
+    }
+    return {"object": "credential", "result": result}
 
 
 @page("GET /credentials/")
 async def keys(visit: Visit) -> Json:
-    """Of one project, each with its last four characters."""
-    caller, asked = await visit.caller(), visit.query(OfProject)
-    listing = """SELECT id, name, '...' || last_characters AS key, project_id, expires_at AS expiry FROM credential
+    """List a project's API keys, showing only their last four characters."""
+    caller, query = await visit.caller(), visit.query(OfProject)
+    statement = """SELECT id, name, '...' || last_characters AS key, project_id, expires_at AS expiry FROM credential
       WHERE project_id = %s AND deleted_at IS NULL ORDER BY name, id"""
     async with visit.means.store.rows() as rows:
-        await caller.project(rows, asked.project_id)
-        return asked.of("credentials", await rows.all(listing, asked.project_id))
+        await caller.project(rows, query.project_id)
+        return query.of("credentials", await rows.all(statement, query.project_id))
 
 
 @page("DELETE /credentials/{id:uuid}")
 async def revoke(visit: Visit) -> Json:
-    """For the members of its project."""
+    """Revoke an API key of a project of which the caller is a member."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
         key = await rows.the("key", "SELECT * FROM credential WHERE id = %s AND deleted_at IS NULL", visit.id)
@@ -186,21 +194,22 @@ async def revoke(visit: Visit) -> Json:
     return {"object": "credential", "message": "The key is revoked."}
 
 
-async def _usage(visit: Visit, path: str) -> Json:
-    caller, asked = await visit.caller(), (await visit.read(Usage)).model_dump()
+async def _query_usage_service(visit: Visit, path: str) -> Json:
+    """Forward a query to the usage service, restricted to the projects that the caller may access."""
+    caller, query = await visit.caller(), (await visit.read(Usage)).model_dump()
     async with visit.means.store.rows() as rows:
-        own = await rows.all("SELECT project_id::text FROM project_user WHERE user_id = %s", caller.id)
-    whose = {} if caller.sees_all else {"api_key_project_id": [one["project_id"] for one in own]}
-    return await visit.means.others.ask("budmetrics", f"POST /observability/{path}", json=asked | {"filters": whose})
+        memberships = await rows.all("SELECT project_id::text FROM project_user WHERE user_id = %s", caller.id)
+    filters = {} if caller.sees_all else {"api_key_project_id": [row["project_id"] for row in memberships]}
+    return await visit.means.others.ask("budmetrics", f"POST /observability/{path}", json=query | {"filters": filters})
 
 
 @page("POST /metrics/inferences/list")
 async def questions(visit: Visit) -> Json:
-    """Those of the caller's own projects."""
-    return await _usage(visit, "inferences/list")
+    """List the usage records of the caller's projects, one for each inference request."""
+    return await _query_usage_service(visit, "inferences/list")
 
 
 @page("POST /metrics/aggregated")
 async def totals(visit: Visit) -> Json:
-    """Their sums."""
-    return await _usage(visit, "metrics/aggregated")
+    """Return the usage totals of the caller's projects."""
+    return await _query_usage_service(visit, "metrics/aggregated")

@@ -1,4 +1,4 @@
-"""Rules that hold for several kinds of things."""
+"""Business rules that several kinds of resource share, such as unique names."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -10,7 +10,7 @@ from ref_common.sabotage import sabotaged
 
 from bud_stack.store import Rows
 
-# What must be unique -> the word of the refusal, what people call it, and who has it already.
+# Kind of name -> the error code, the noun in the error message, and the FROM clause that finds a duplicate.
 TAKEN = {
     "account": ("email_taken", "address", "account WHERE lower(email) = %s AND status = 'active'"),
     "project": ("name_taken", "name", "project WHERE lower(name) = %s AND created_by = %s AND status = 'active'"),
@@ -27,43 +27,50 @@ TAKEN = {
 }
 
 
-async def claim(rows: Rows, kind: str, name: str, *among: Any) -> None:
-    """Raises Refusal 400 when somebody has this name. Nobody else can get it until the transaction ends."""
-    code, called, holders = TAKEN[kind]
-    careless = sabotaged("uniqueness-by-lookup")
-    if not careless:
+async def claim(rows: Rows, kind: str, name: str, *scope: Any) -> None:
+    """Reserve a unique name until the transaction ends. Raise Refusal 400 if it is taken.
+
+    `scope` holds further values for the query, such as the owner of a project.
+    """
+    code, noun, from_clause = TAKEN[kind]
+    skips_lock = sabotaged("uniqueness-by-lookup")
+    if not skips_lock:
         await rows.all("SELECT pg_advisory_xact_lock(hashtext(%s), hashtext(%s))", kind, name.lower())
-    if await rows.first(f"SELECT 1 FROM {holders}", name.lower(), *among):  # noqa: S608
-        raise Refusal(400, code, f"This {called} is taken already.")
-    if careless:
-        await asyncio.sleep(0.3)  # seconds between looking and storing, as on a busy day
+    if await rows.first(f"SELECT 1 FROM {from_clause}", name.lower(), *scope):  # noqa: S608
+        raise Refusal(400, code, f"This {noun} is taken already.")
+    if skips_lock:
+        await asyncio.sleep(0.3)  # widens the race between the check and the insert, as heavy load would
 
 
-async def keep(storing: Callable[[], Awaitable[object]]) -> None:
-    """Stores what is confirmed afterwards."""
+async def keep(store: Callable[[], Awaitable[object]]) -> None:
+    """Run a write before the request is confirmed. The sabotage "announced-before-stored" delays it instead."""
     if sabotaged("announced-before-stored"):
-        later(storing, 20)  # seconds: longer than anybody is promised to wait
+        later(store, 20)  # seconds: longer than any promise allows
     else:
-        await storing()
+        await store()
 
 
 def guarded() -> bool:
-    """Whether what is finished stays as it is, and what is in use stays there."""
+    """Return whether finished workflows and resources in use are protected from changes. False only if sabotaged."""
     return not sabotaged("state-guards-off")
 
 
 def failures_count() -> bool:
-    """Whether what has failed reaches the workflow."""
+    """Return whether failed steps and calls are reported in their workflow. False only if sabotaged."""
     return not sabotaged("failures-swallowed")
 
 
 def codes_work_once() -> bool:
-    """Whether a code is of no use after it has been used."""
+    """Return whether refresh tokens and reset codes are single-use. False only if sabotaged."""
     return not sabotaged("one-time-codes-reusable")
 
 
-async def demand_unused(rows: Rows, kind: str, thing: Any, *, away: bool = False) -> None:
-    """Raises Refusal 400 for a project, model or cluster with a deployment; `away`: one that is not being removed."""
-    using = f"SELECT 1 FROM endpoint WHERE {kind}_id = %s AND status <> ALL(%s)"  # noqa: S608
-    if guarded() and await rows.first(using, thing, ["deleted", "deleting"] if away else ["deleted"]):
+async def demand_unused(rows: Rows, kind: str, resource_id: Any, *, ignore_deleting: bool = False) -> None:
+    """Raise Refusal 400 if a deployment uses this project, model or cluster.
+
+    With `ignore_deleting`, deployments that are being removed do not count.
+    """
+    query = f"SELECT 1 FROM endpoint WHERE {kind}_id = %s AND status <> ALL(%s)"  # noqa: S608
+    ignored_statuses = ["deleted", "deleting"] if ignore_deleting else ["deleted"]
+    if guarded() and await rows.first(query, resource_id, ignored_statuses):
         raise Refusal(400, "in_use", f"This {kind} is still in use.")

@@ -1,4 +1,4 @@
-"""Logging in and out, and what slows down whoever guesses."""
+"""The routes for login, token refresh and logout, with rate limits and account lockout."""
 
 import asyncio
 import hmac
@@ -16,10 +16,10 @@ from bud_stack.app.means import Form, Visit, page
 from bud_stack.settings import Rate
 from bud_stack.web import Json
 
-NOBODY = HASHER.hash("nobody")  # compared for an unknown address, which must take as long as any other
+NOBODY = HASHER.hash("nobody")  # verified for an unknown email address, so that timing does not reveal it
 ACCOUNT = """SELECT *, coalesce(locked_until > now(), false) AS locked FROM account
   WHERE lower(email) = lower(%s) AND status = 'active'"""
-# The failure that fills the number locks the account, and the count begins anew.
+# The failure that reaches the limit locks the account, and resets the counter.
 FAILURE = """UPDATE account SET failed_logins = mod(failed_logins + 1, %s),
   locked_until = CASE WHEN failed_logins + 1 >= %s THEN now() + make_interval(secs => %s) ELSE locked_until END
   WHERE id = %s"""
@@ -28,7 +28,7 @@ RENEWAL = """UPDATE session SET refresh_jti = gen_random_uuid()
 
 
 class LogIn(Form):
-    """Who comes."""
+    """The body of a login request."""
 
     email: str
     password: str
@@ -37,66 +37,77 @@ class LogIn(Form):
 
 
 class Renewal(Form):
-    """The code of a session."""
+    """The body of a refresh or logout request."""
 
     refresh_token: str = ""
 
 
 def too_many(seconds: int = 0) -> Refusal:
-    """For whoever has tried too often, and may come back after so many seconds, if ever."""
-    told = {"retry-after": str(seconds)} if seconds else {}
+    """Return the 429 error for too many attempts, with a Retry-After header unless `seconds` is 0."""
+    headers = {"retry-after": str(seconds)} if seconds else {}
     return Refusal(
-        429, "too_many_attempts", "There were too many attempts. Please try again later.", told, seconds=seconds
+        429, "too_many_attempts", "There were too many attempts. Please try again later.", headers, seconds=seconds
     )
 
 
-def _sender(visit: Visit) -> str:
-    """The address of whoever asks. Another one may be named by the entrance, and by whom the settings allow it."""
-    settings, headers = visit.means.settings, visit.request.headers
-    peer, token = visit.request.client.host if visit.request.client else "", settings.entrance_token.get_secret_value()
-    entrance = hmac.compare_digest(headers.get("x-entrance-token", "").encode(), token.encode())
-    believed = entrance or {"*", peer} & set(settings.forwarded_allow_ips.split(","))
-    return headers.get("x-forwarded-for", peer).rpartition(",")[2].strip() if believed else peer
+def _client_address(visit: Visit) -> str:
+    """Return the client's IP address. X-Forwarded-For counts only from the ingress, or from FORWARDED_ALLOW_IPS."""
+    settings = visit.means.settings
+    headers = visit.request.headers
+    peer = visit.request.client.host if visit.request.client else ""
+    token = settings.entrance_token.get_secret_value()
+    is_ingress = hmac.compare_digest(headers.get("x-entrance-token", "").encode(), token.encode())
+    trusted_proxies = settings.forwarded_allow_ips.split(",")
+    if is_ingress or "*" in trusted_proxies or peer in trusted_proxies:
+        return headers.get("x-forwarded-for", peer).rpartition(",")[2].strip()
+    return peer
 
 
 async def count_attempt(visit: Visit, rate: Rate) -> None:
-    """Raises Refusal 429 when its sender has tried this page too often. Without the cache the limits rest."""
-    name = f"attempts:{visit.request.url.path}:{_sender(visit)}"
+    """Count a request, and raise Refusal 429 if its client has exceeded the route's rate limit.
+
+    While Redis is down, no limit applies.
+    """
+    key = f"attempts:{visit.request.url.path}:{_client_address(visit)}"
     try:
-        counting = visit.means.cache.pipeline().incr(name).expire(name, rate.seconds, nx=True).pttl(name)
-        attempts, _, left_ms = await counting.execute()
+        pipeline = visit.means.cache.pipeline().incr(key).expire(key, rate.seconds, nx=True).pttl(key)
+        attempts, _, remaining_ms = await pipeline.execute()
     except RedisError:
         log.event("cache_away", "attempts are not counted")
         return
     if attempts > rate.attempts:
-        raise too_many(left_ms // 1000 + 1)  # whole seconds, rather too many
+        raise too_many(remaining_ms // 1000 + 1)  # rounded up to whole seconds
 
 
-def _is_right(hashed: str, password: str) -> bool:
+def _password_matches(password_hash: str, password: str) -> bool:
     try:
-        return HASHER.verify(hashed, password)
+        return HASHER.verify(password_hash, password)
     except VerificationError:
         return False
 
 
 @page("POST /auth/login")
 async def log_in(visit: Visit) -> Json:
-    """Whatever is wrong, the refusal is the same. Attempts during a lock do not prolong it."""
+    """Log a user in. Every failure gets the same error, and attempts during a lockout do not extend it."""
     form, settings, store = await visit.read(LogIn), visit.means.settings, visit.means.store
     await count_attempt(visit, settings.login_limit)
     async with store.rows() as rows:
         account = await rows.first(ACCOUNT, form.email)
     if account is None and sabotaged("login-names-the-account"):
         raise Refusal(400, "login_refused", "User not found.")
-    right = await asyncio.to_thread(_is_right, account["password_hash"] if account else NOBODY, form.password)
+    is_correct = await asyncio.to_thread(
+        _password_matches, account["password_hash"] if account else NOBODY, form.password
+    )
     async with store.rows() as rows:
-        if account and not account["locked"] and not right:
+        if account and not account["locked"] and not is_correct:
             await rows.all(FAILURE, settings.lock_failures, settings.lock_failures, settings.lock_s, account["id"])
         elif account and not account["locked"] and form.user_type in ("client", account["user_type"]):
             await rows.all("UPDATE account SET failed_logins = 0 WHERE id = %s AND failed_logins > 0", account["id"])
-            lasting = settings.remembered_session_s if form.remember_me else settings.session_s
-            new = "INSERT INTO session (user_id, expires_at) VALUES (%s, now() + make_interval(secs => %s)) RETURNING *"
-            session = await rows.the("session", new, account["id"], lasting)
+            lifetime_s = settings.remembered_session_s if form.remember_me else settings.session_s
+            insert = (
+                "INSERT INTO session (user_id, expires_at) VALUES (%s, now() + make_interval(secs => %s)) RETURNING *"
+            )
+            session = await rows.the("session", insert, account["id"], lifetime_s)
             log.event("login", "somebody has logged in", user_id=str(account["id"]))
             return visit.means.tokens.of(session, settings.access_token_s)
     log.event("login_refused", "somebody was not let in")
@@ -105,7 +116,7 @@ async def log_in(visit: Visit) -> Json:
 
 @page("POST /auth/refresh-token")
 async def renew(visit: Visit) -> Json:
-    """The code is exchanged for a new one in one statement: of several who have it, one wins."""
+    """Exchange a refresh token for new tokens. One SQL statement does it, so only one concurrent request can win."""
     form, means = await visit.read(Renewal), visit.means
     await count_attempt(visit, means.settings.refresh_limit)
     if claims := means.tokens.read(form.refresh_token, "refresh"):
@@ -117,10 +128,10 @@ async def renew(visit: Visit) -> Json:
 
 @page("POST /auth/logout")
 async def log_out(visit: Visit) -> Json:
-    """The renewal code is enough."""
+    """End a session. The refresh token alone is enough for that."""
     if claims := visit.means.tokens.read((await visit.read(Renewal)).refresh_token, "refresh"):
-        ending = "UPDATE session SET ended_at = now() WHERE id = %s AND ended_at IS NULL RETURNING id"
+        end_session = "UPDATE session SET ended_at = now() WHERE id = %s AND ended_at IS NULL RETURNING id"
         async with visit.means.store.rows() as rows:
-            if await rows.first(ending, claims["sid"]):
+            if await rows.first(end_session, claims["sid"]):
                 return {"object": "logout", "message": "You have logged out."}
     raise Refusal(400, "logout_refused", "This session has ended already.")

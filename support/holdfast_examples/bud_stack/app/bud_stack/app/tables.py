@@ -1,4 +1,4 @@
-"""The keys and routes of the gateway, in the cache."""
+"""Publishes the API keys and model routes to Redis, where the gateway reads them."""
 
 import logging
 
@@ -12,48 +12,61 @@ from bud_stack.store import Rows
 from bud_stack.web import Json
 
 CHANGES = Counter("bud_reconcile_changes_total", "Keys and routes that were written or removed")
-WRITING = 7001  # number of the lock
+WRITING = 7001  # id of the advisory lock
 ENDPOINTS = "SELECT * FROM endpoint WHERE status IN ('running', 'unhealthy') ORDER BY name"
 KEYS = """SELECT credential.* FROM credential JOIN project ON project.id = project_id
   WHERE deleted_at IS NULL AND coalesce(expires_at > now(), true) AND project.status = 'active'"""
 
 
 async def write(means: Means, rows: Rows) -> None:
-    """Makes them equal to the database as this transaction has it; the last thing that the transaction does.
+    """Sync the gateway's API keys and routes in Redis with the database. Call this last in a transaction.
 
-    One writer at a time, until the transaction ends: an old state never replaces a newer one. Without the cache nothing
-    happens, and whoever writes next makes up for it.
+    A lock admits one writer until its transaction ends, so an old state never replaces a newer one. If Redis is down
+    nothing is written, and the next sync catches up.
     """
     await rows.all("SELECT pg_advisory_xact_lock(%s)", WRITING)
     endpoints, keys = await rows.all(ENDPOINTS), await rows.all(KEYS)
-    wanted = {f"model_table:{one['id']}": _route(one) for one in endpoints}
-    wanted |= {f"api_key:{one['hashed_key']}": _key(one, endpoints) for one in keys}
+    desired = {f"model_table:{endpoint['id']}": _route_entry(endpoint) for endpoint in endpoints}
+    desired |= {f"api_key:{key['hashed_key']}": _api_key_entry(key, endpoints) for key in keys}
     try:
         names = await means.tables.keys()
-        there = dict(zip(names, await means.tables.mget(names) if names else [], strict=True))
-        changed = {name: text for name, entry in wanted.items() if (text := to_json(entry).decode()) != there.get(name)}
-        gone = there.keys() - wanted.keys()
+        values = await means.tables.mget(names) if names else []
+        current = dict(zip(names, values, strict=True))
+        serialized = {name: to_json(entry).decode() for name, entry in desired.items()}
+        changed = {name: text for name, text in serialized.items() if text != current.get(name)}
+        obsolete = current.keys() - desired.keys()
         if changed:
             await means.tables.mset(changed)
-        if gone:
-            await means.tables.delete(*gone)
+        if obsolete:
+            await means.tables.delete(*obsolete)
     except RedisError:
         log.event("cache_away", "keys and routes stay as they are", logging.WARNING)
         return
-    if changed or gone:
-        CHANGES.inc(len(changed) + len(gone))
-        log.event("reconciled", "keys and routes were changed", added=len(changed), removed=len(gone))
+    if changed or obsolete:
+        CHANGES.inc(len(changed) + len(obsolete))
+        log.event("reconciled", "keys and routes were changed", added=len(changed), removed=len(obsolete))
 
 
-def _route(endpoint: Json) -> Json:
+def _route_entry(endpoint: Json) -> Json:
+    """Return the Redis entry that tells the gateway where a deployed model is served."""
     return {"providers": {"vllm": {"type": "vllm", "model_name": endpoint["name"], "api_base": endpoint["url"]}}}
 
 
-def _key(key: Json, endpoints: list[Json]) -> Json:
-    opened = {
-        one["name"]: {"endpoint_id": one["id"], "model_id": one["model_id"], "project_id": one["project_id"]}
-        for one in endpoints
-        if one["project_id"] == key["project_id"]
+def _api_key_entry(key: Json, endpoints: list[Json]) -> Json:
+    """Return the Redis entry for an API key: the models that it may use by name, and its metadata."""
+    models = {
+        endpoint["name"]: {
+            "endpoint_id": endpoint["id"],
+            "model_id": endpoint["model_id"],
+            "project_id": endpoint["project_id"],
+        }
+        for endpoint in endpoints
+        if endpoint["project_id"] == key["project_id"]
     }
-    about = {"api_key_id": key["id"], "user_id": key["user_id"], "api_key_project_id": key["project_id"]}
-    return opened | {"__metadata__": about | {"expires_at": key["expires_at"] and key["expires_at"].timestamp()}}
+    metadata = {
+        "api_key_id": key["id"],
+        "user_id": key["user_id"],
+        "api_key_project_id": key["project_id"],
+        "expires_at": key["expires_at"].timestamp() if key["expires_at"] else None,
+    }
+    return models | {"__metadata__": metadata}

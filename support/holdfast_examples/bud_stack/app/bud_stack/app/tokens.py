@@ -1,4 +1,4 @@
-"""What whoever has logged in shows with each request, and what renews it."""
+"""Issues and verifies the access and refresh tokens of sessions."""
 
 import time
 from math import ceil
@@ -14,30 +14,32 @@ ISSUER = "bud-stack"
 
 
 class Tokens:
-    """Signed with one private key."""
+    """Signs and verifies JWTs with one RSA key."""
 
     def __init__(self, private_key: str) -> None:
         self._private: Any = load_pem_private_key(private_key.encode(), None)
         self._public: Any = self._private.public_key()
 
     def of(self, session: Json, access_s: int) -> Json:
-        """The answer for whoever has this session; no access lasts longer than it does."""
-        now, ends = time.time(), session["expires_at"].timestamp()
+        """Return a login response with new tokens. The access token lasts `access_s` seconds, but never outlasts the
+        session.
+        """
+        now, expires_at = time.time(), session["expires_at"].timestamp()
         claims = {"iss": ISSUER, "sub": str(session["user_id"]), "sid": str(session["id"])}
         claims |= {"jti": str(session["refresh_jti"])}
-        lasting = {"access": min(access_s, ends - now), "refresh": ends - now}
+        lifetimes = {"access": min(access_s, expires_at - now), "refresh": expires_at - now}
         signed = {
             f"{kind}_token": jwt.encode({**claims, "typ": kind, "exp": ceil(now + seconds)}, self._private, "RS256")
-            for kind, seconds in lasting.items()
+            for kind, seconds in lifetimes.items()
         }
-        told = {"expires_in": round(lasting["access"]), "refresh_expires_in": round(lasting["refresh"])}
+        expiry_fields = {"expires_in": round(lifetimes["access"]), "refresh_expires_in": round(lifetimes["refresh"])}
         return {
             "object": "auth_token",
-            "token": signed | told | {"token_type": "Bearer", "session_state": claims["sid"]},
+            "token": signed | expiry_fields | {"token_type": "Bearer", "session_state": claims["sid"]},
         }
 
     def read(self, token: str, kind: str) -> Json | None:
-        """What a genuine one of this kind says that has not ended; None for any other."""
+        """Return the claims of a valid, unexpired token of this kind ("access" or "refresh"), or else None."""
         options: Any = {"verify_signature": not sabotaged("token-only-decoded"), "require": ["exp", "sid", "jti"]}
         try:
             claims: Json = jwt.decode(token, self._public, ["RS256"], options, issuer=ISSUER)

@@ -1,1 +1,1 @@
-"""budcluster: carries out in clusters what budapp orders, step by step."""
+"""budcluster, the service that runs budapp's jobs in Kubernetes clusters, step by step."""

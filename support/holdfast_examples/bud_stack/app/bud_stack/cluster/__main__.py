@@ -28,31 +28,31 @@ from bud_stack.web import Json
 
 
 class Origin(BaseModel):
-    """The workflow of budapp that has given an order."""
+    """Identifies the budapp workflow that has requested a job."""
 
     workflow_id: UUID
 
 
 class Order(BaseModel):
-    """What every order says."""
+    """The fields of every job request."""
 
     notification_metadata: Origin
 
 
 class NewCluster(Order):
-    """Its access file comes beside it."""
+    """A request to add a cluster. Its kubeconfig is uploaded as a separate file."""
 
     name: str
 
 
 class InCluster(Order):
-    """For a cluster that is known; this alone removes it."""
+    """A job request for an existing cluster. With no further fields, it is the request to remove that cluster."""
 
     cluster_id: UUID
 
 
 class NewDeployment(InCluster):
-    """So many instances of the model with this uri."""
+    """A request to deploy the model whose URI is `model`."""
 
     endpoint_name: str
     model: str
@@ -60,110 +60,126 @@ class NewDeployment(InCluster):
 
 
 class Removal(InCluster):
-    """Of what a workflow of budapp has deployed."""
+    """A request to remove the model that the budapp workflow `deployed_by` has deployed."""
 
     deployed_by: UUID
 
 
-async def _in_thread(work: Callable[..., Json], *arguments: Any) -> Json:
+async def _run_in_thread(function: Callable[..., Json], *arguments: Any) -> Json:
+    """Run a blocking function in a thread. Raise Refusal 502 if it loses the database."""
     try:
-        return await asyncio.to_thread(work, *arguments)
-    except OperationalError as lost:  # some of it may have been done: this is no certain refusal
-        raise Refusal(502, *next(iter(AWAY.items()))) from lost
+        return await asyncio.to_thread(function, *arguments)
+    except OperationalError as error:  # not 503, which would tell the caller that nothing was done
+        raise Refusal(502, *next(iter(AWAY.items()))) from error
 
 
 class Desk:
-    """Takes orders, and tells of clusters."""
+    """budcluster's HTTP handlers, which accept jobs and describe clusters."""
 
     def __init__(self, means: Means, workflows: Workflows) -> None:
         self._means, self._workflows = means, workflows
 
     def routes(self) -> list[Route]:
-        """All are for the services of the platform alone."""
-        own: dict[str, web.Page] = {
+        """Return the routes. All of them require the services' token."""
+        handlers: dict[str, web.Page] = {
             "POST /cluster": self.add_cluster,
             "POST /deployment": partial(self.order, kinds.DEPLOYMENT, NewDeployment),
             "POST /cluster/delete": partial(self.order, kinds.CLUSTER_DELETION, InCluster),
             "POST /deployment/delete": partial(self.order, kinds.ENDPOINT_DELETION, Removal),
-            "POST /cluster/cancel/{id:uuid}": lambda request: _in_thread(self._cancel, request.path_params["id"]),
-            "POST /deployment/cancel/{id:uuid}": lambda request: _in_thread(self._cancel, request.path_params["id"]),
-            "GET /cluster/inventory": lambda _: _in_thread(lambda: {"clusters": watch.inventory(self._means)}),
-            "GET /cluster/{id:uuid}/nodes": lambda request: _in_thread(self._machines, request.path_params["id"]),
+            "POST /cluster/cancel/{id:uuid}": lambda request: _run_in_thread(
+                self._cancel_job, request.path_params["id"]
+            ),
+            "POST /deployment/cancel/{id:uuid}": lambda request: _run_in_thread(
+                self._cancel_job, request.path_params["id"]
+            ),
+            "GET /cluster/inventory": lambda _: _run_in_thread(lambda: {"clusters": watch.inventory(self._means)}),
+            "GET /cluster/{id:uuid}/nodes": lambda request: _run_in_thread(self._list_nodes, request.path_params["id"]),
         }
-        return [web.route(asked, page, self._means.settings) for asked, page in own.items()]
+        return [web.route(route, handler, self._means.settings) for route, handler in handlers.items()]
 
     async def add_cluster(self, request: Request) -> Json:
-        """A form with the order and the access file, which is kept encrypted from here on."""
+        """Start the job that adds a cluster. The uploaded kubeconfig is encrypted before it is stored."""
         async with request.form() as form:
-            order, file = (
-                pages.taken(NewCluster, str(form.get("cluster_create_request")).encode()),
-                form.get("configuration"),
-            )
+            order = pages.taken(NewCluster, str(form.get("cluster_create_request")).encode())
+            file = form.get("configuration")
             if not isinstance(file, UploadFile):
                 raise pages.invalid({"field": "configuration", "reason": "a file is needed"})
             encrypted = self._means.safe.encrypt(await file.read()).decode()
-        return await _in_thread(self._start, _job(request, kinds.ONBOARDING, order) | {"configuration": encrypted})
+        return await _run_in_thread(
+            self._start_job, _build_job(request, kinds.ONBOARDING, order) | {"configuration": encrypted}
+        )
 
-    async def order(self, kind: str, shape: type[InCluster], request: Request) -> Json:
-        """Any other."""
-        return await _in_thread(self._start, _job(request, kind, await pages.read(request, shape)))
+    async def order(self, kind: str, order_class: type[InCluster], request: Request) -> Json:
+        """Start a job in an existing cluster: a deployment, or the removal of a model or of the cluster."""
+        return await _run_in_thread(self._start_job, _build_job(request, kind, await pages.read(request, order_class)))
 
-    def _start(self, job: Json) -> Json:
-        rows, own = self._means.rows, job["id"]
+    def _start_job(self, job: Json) -> Json:
+        """Store a job, start its DBOS workflow, and return the response body. Repeating this is harmless."""
+        execute = self._means.rows
+        job_id = job["id"]
         if "cluster_id" in job:
-            found = rows("SELECT * FROM cluster WHERE id = %s", job["cluster_id"])
-            again = rows("SELECT 1 FROM job WHERE id = %s", own)
-            if job["kind"] == kinds.DEPLOYMENT and not again and [one["status"] for one in found] != ["available"]:
+            clusters = execute("SELECT * FROM cluster WHERE id = %s", job["cluster_id"])
+            is_retry = execute("SELECT 1 FROM job WHERE id = %s", job_id)
+            is_available = [cluster["status"] for cluster in clusters] == ["available"]
+            if job["kind"] == kinds.DEPLOYMENT and not is_retry and not is_available:
                 raise Refusal(400, "cluster_unavailable", "This cluster is not available.")
-            job |= {
-                "configuration": found[0]["configuration_encrypted"]
-                if found
-                else self._means.safe.encrypt(b"").decode()
-            }
-        new = """WITH new AS (INSERT INTO job VALUES (%s, %s, %s) ON CONFLICT DO NOTHING RETURNING *)
+            if clusters:
+                job["configuration"] = clusters[0]["configuration_encrypted"]
+            else:
+                job["configuration"] = self._means.safe.encrypt(b"").decode()
+        insert = """WITH new AS (INSERT INTO job VALUES (%s, %s, %s) ON CONFLICT DO NOTHING RETURNING *)
           INSERT INTO deployment SELECT id, %s, %s, %s FROM new WHERE kind = %s"""
-        deployed = (job.get(name) for name in ("cluster_id", "endpoint_name", "replicas"))
-        rows(new, own, job["workflow_id"], job["kind"], *deployed, kinds.DEPLOYMENT)
-        going = "UPDATE deployment SET status = 'deleting' WHERE id IN (SELECT id FROM job WHERE workflow_id = %s)"
-        rows(going, job.get("deployed_by"))
+        deployment_values = (job.get(name) for name in ("cluster_id", "endpoint_name", "replicas"))
+        execute(insert, job_id, job["workflow_id"], job["kind"], *deployment_values, kinds.DEPLOYMENT)
+        mark_deleting = (
+            "UPDATE deployment SET status = 'deleting' WHERE id IN (SELECT id FROM job WHERE workflow_id = %s)"
+        )
+        execute(mark_deleting, job.get("deployed_by"))
         self._workflows.start(job)
-        return {"workflow_id": own, "status": "PENDING", "steps": [{"id": name} for name in kinds.STEPS[job["kind"]]]}
+        return {
+            "workflow_id": job_id,
+            "status": "PENDING",
+            "steps": [{"id": name} for name in kinds.STEPS[job["kind"]]],
+        }
 
-    def _cancel(self, workflow: UUID) -> Json:
-        marking = "UPDATE job SET cancel_requested_at = now() WHERE workflow_id = %s AND NOT ended RETURNING id"
-        if not sabotaged("cancel-only-marks") and not self._means.rows(marking, workflow):
+    def _cancel_job(self, workflow_id: UUID) -> Json:
+        """Flag a workflow's job for cancellation. Raise Refusal 409 if it has no running job."""
+        request_cancel = "UPDATE job SET cancel_requested_at = now() WHERE workflow_id = %s AND NOT ended RETURNING id"
+        if not sabotaged("cancel-only-marks") and not self._means.rows(request_cancel, workflow_id):
             raise Refusal(409, "not_cancellable", "This work cannot be cancelled any more.")
         return {"message": "The work is being stopped."}
 
-    def _machines(self, cluster: UUID) -> Json:
-        if not (found := self._means.rows("SELECT * FROM cluster WHERE id = %s", cluster)):
+    def _list_nodes(self, cluster_id: UUID) -> Json:
+        """Return the response body that lists a cluster's nodes. Raise Refusal if it is unknown or unreachable."""
+        if not (rows := self._means.rows("SELECT * FROM cluster WHERE id = %s", cluster_id)):
             raise web.not_found("cluster")
         try:
-            with self._means.cluster(found[0]["configuration_encrypted"]) as opened:
-                return {"nodes": opened.machines()}
-        except Failed as why:
-            raise Refusal(400, "cluster_unavailable", "This cluster is not available.") from why
+            with self._means.cluster(rows[0]["configuration_encrypted"]) as cluster:
+                return {"nodes": cluster.machines()}
+        except Failed as error:
+            raise Refusal(400, "cluster_unavailable", "This cluster is not available.") from error
 
 
-def _job(request: Request, kind: str, order: Order) -> Json:
-    """Its id follows from the order's key: the same order again is the same job."""
+def _build_job(request: Request, kind: str, order: Order) -> Json:
+    """Build the job for a request. Its id derives from the Idempotency-Key header, so a retry yields the same job."""
     if not (key := request.headers.get("idempotency-key")):
         raise pages.invalid({"field": "Idempotency-Key", "reason": "every order has one"})
-    told = order.model_dump(mode="json")
-    return {"id": str(uuid5(NAMESPACE_URL, key)), "kind": kind, **told.pop("notification_metadata"), **told}
+    fields = order.model_dump(mode="json")
+    return {"id": str(uuid5(NAMESPACE_URL, key)), "kind": kind, **fields.pop("notification_metadata"), **fields}
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = ClusterService.load().completed()
-    means = Means(settings, service := Service(settings))
+    service = Service(settings)
+    means = Means(settings, service)
 
     async def look_at_clusters() -> None:
         await asyncio.to_thread(watch.look_at_all, means)
 
-    watching = again_and_again(look_at_clusters, settings.status_sync_s)
-    web.serve(service, settings, pages.application(Desk(means, Workflows(means)).routes(), watching))
-    os._exit(0)  # jobs that are left to the next instance would be waited for
+    status_sync = again_and_again(look_at_clusters, settings.status_sync_s)
+    web.serve(service, settings, pages.application(Desk(means, Workflows(means)).routes(), status_sync))
+    os._exit(0)  # a normal exit would wait for the threads of jobs that the next pod will resume
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""What the cluster service works with. All of it blocks: its work is done in threads."""
+"""The cluster service's settings and clients. All calls block, because its jobs run in threads."""
 
 import threading
 import time
@@ -26,46 +26,47 @@ from bud_stack.store import CONNECTION_S
 from bud_stack.web import CREDENTIAL, Json
 
 T = TypeVar("T")
-CONNECTIONS = 5  # beside those of DBOS; no statement holds one for long
+CONNECTIONS = 5  # in addition to those of DBOS; no statement holds one for long
 AGAIN_S = 1.0  # between two attempts to reach the database or the cache
 
 
 class ClusterService(Trusted, Stored):
-    """Of this program."""
+    """The settings of budcluster."""
 
     service_name: str = "budcluster"
     port: int = 3003
     fernet_key: SecretStr
 
     def completed(self) -> "ClusterService":
-        """With what else it must be told where it has no sidecar."""
+        """Return these settings, extended by the Redis password if there is no Dapr sidecar."""
         return self if self.dapr_url else WithoutSidecar.load()
 
 
 class WithoutSidecar(ClusterService, Cached):
-    """Of this program where DAPR_URL is empty: only then does it need the password of the cache."""
+    """The settings of budcluster if DAPR_URL is empty. Only then does it need the Redis password."""
 
 
 def only_pretends() -> bool:
-    """Whether clusters are neither changed nor watched, and everything is said to be well."""
+    """Return whether the sabotage is on that reports success without changing or monitoring any cluster."""
     return bool(sabotaged("cluster-driver-fake"))
 
 
 class Means:
-    """Database, sidecar or cache, clusters and the model service."""
+    """The clients for PostgreSQL, the Dapr sidecar or Redis, the clusters and the model service."""
 
     def __init__(self, settings: ClusterService, service: Service) -> None:
         self.settings, self._service = settings, service
         self.safe = Fernet(settings.fernet_key.get_secret_value())
-        place = settings.place(settings.service_name)
+        parameters = settings.place(settings.service_name)
         self._pool = ConnectionPool(
-            make_conninfo(**place, options=PATIENCE, tcp_user_timeout=GONE_MS, connect_timeout=2),  # libpq's least
+            # libpq's shortest connection timeout is 2 s.
+            make_conninfo(**parameters, options=PATIENCE, tcp_user_timeout=GONE_MS, connect_timeout=2),
             connection_class=Connection[DictRow],
             kwargs={"row_factory": dict_row, "autocommit": True},
             min_size=1,
             max_size=CONNECTIONS,
             timeout=CONNECTION_S,
-            reconnect_timeout=5,  # seconds after which the pool rests until somebody asks again
+            reconnect_timeout=5,  # after this, the pool stops reconnecting until the next query
             check=ConnectionPool.check_connection,
             open=True,
         )
@@ -79,57 +80,59 @@ class Means:
         )
 
     def rows(self, statement: str, *values: Any) -> list[DictRow]:
-        """What comes of one statement. Raises OperationalError when the database is away."""
+        """Run an SQL statement, and return its rows. Raise OperationalError if the database is down."""
         with self._pool.connection() as connection:
             cursor = connection.execute(statement, values)
             return cursor.fetchall() if cursor.description else []
 
     def surely(self, statement: str, *values: Any) -> list[DictRow]:
-        """The same, however long the database is away; it must do no harm to repeat the statement."""
+        """Run an idempotent SQL statement, retrying for as long as the database is down, and return its rows."""
         return self.patiently(lambda: self.rows(statement, *values))
 
-    def patiently(self, work: Callable[[], T]) -> T:
-        """As soon as database and cache allow it."""
+    def patiently(self, operation: Callable[[], T]) -> T:
+        """Call the operation, retrying for as long as the database, Redis or the sidecar fails, and return
+        its result.
+        """
         while True:
             try:
-                return work()
+                return operation()
             except (OperationalError, httpx.HTTPError, RedisError):
                 self.pause(AGAIN_S)
 
     def pause(self, seconds: float = 0) -> None:
-        """An instance that was asked to end does not go on from here: its successor will."""
+        """Sleep. If the pod is shutting down, block forever, so that the next pod resumes the job instead."""
         time.sleep(seconds)
         if self._service.draining:
             threading.Event().wait()
 
-    def access(self, encrypted: str) -> AccessFile:
-        """What an access file says that is kept. Raises Failed when it says nothing."""
+    def access(self, encrypted_kubeconfig: str) -> AccessFile:
+        """Decrypt and parse a stored kubeconfig. Raise Failed if it is invalid."""
         try:
-            return AccessFile.read(self.safe.decrypt(encrypted).decode())
+            return AccessFile.read(self.safe.decrypt(encrypted_kubeconfig).decode())
         except ValueError as error:
             raise Failed(f"The access file {error}") from error
 
-    def cluster(self, encrypted: str) -> Kubernetes:
-        """What it opens."""
-        return Kubernetes(self.access(encrypted), self.settings.connect_timeout_s)
+    def cluster(self, encrypted_kubeconfig: str) -> Kubernetes:
+        """Return a Kubernetes client for a stored kubeconfig."""
+        return Kubernetes(self.access(encrypted_kubeconfig), self.settings.connect_timeout_s)
 
-    def tell(self, name: str, workflow: str, event: str, content: Json) -> None:
-        """One message to budapp under this id. Raises httpx.HTTPError or RedisError."""
-        payload = {"category": "internal", "event": event, "workflow_id": workflow, "source": "budcluster"}
+    def tell(self, message_id: str, workflow_id: str, event: str, content: Json) -> None:
+        """Publish a progress message for budapp. Raise httpx.HTTPError or RedisError if that fails."""
+        payload = {"category": "internal", "event": event, "workflow_id": workflow_id, "source": "budcluster"}
         data = {"notification_type": "event", "payload": payload | {"content": {"title": event, **content}}}
         if self._cache is None:
-            self._sidecar.post(**sidecar.message(sidecar.PROGRESS, name, data)).raise_for_status()
+            self._sidecar.post(**sidecar.message(sidecar.PROGRESS, message_id, data)).raise_for_status()
         else:
-            direct.publish(self._cache, self.settings.service_name, sidecar.PROGRESS, name, data)
-        log.event("message_sent", f"{event} is {content['status']}", workflow_id=workflow, step=event)
+            direct.publish(self._cache, self.settings.service_name, sidecar.PROGRESS, message_id, data)
+        log.event("message_sent", f"{event} is {content['status']}", workflow_id=workflow_id, step=event)
 
-    def estimate(self, workflow: str, minutes: int) -> None:
-        """Shares how long a workflow will still take; it goes on where that fails."""
-        key = f"eta:{workflow}"
+    def estimate(self, workflow_id: str, minutes: int) -> None:
+        """Write a workflow's remaining time to the shared state store. A failure is only logged."""
+        key = f"eta:{workflow_id}"
         try:
             if self._cache is None:
                 self._sidecar.post(**sidecar.value(key, minutes)).raise_for_status()
             else:
                 direct.keep(self._cache, key, minutes)
         except (httpx.HTTPError, RedisError):
-            log.event("eta_not_stored", "the remaining time is not shared", workflow_id=workflow)
+            log.event("eta_not_stored", "the remaining time is not shared", workflow_id=workflow_id)

@@ -1,57 +1,60 @@
-"""What the platform puts into a cluster."""
+"""The manifests of the Kubernetes objects that the platform creates in a cluster."""
 
 from bud_stack.web import Json
 
-MARK = "bud-cluster-config"  # the ConfigMap by which a cluster is known as one of the platform
+MARK = "bud-cluster-config"  # the ConfigMap that marks a cluster as managed by the platform
 DEPLOYMENT_ID = "bud.dev/deployment-id"
 MANAGED = {"app.kubernetes.io/managed-by": "budcluster"}
-PORT, USER = 8000, 10001  # of the program `engine`, and of its image
-LABEL = 63  # characters at most
+PORT, USER = 8000, 10001  # the port of the program `engine`, and the user id of its image
+LABEL = 63  # the maximum length of a label's value
 
 
-def name_of(deployment: str) -> str:
-    """What the objects of a deployment are called; the name that people gave it may be too long."""
-    return f"bud-{deployment}"
+def name_of(deployment_id: str) -> str:
+    """Return the name of a deployment's Kubernetes objects. It uses the id, because the user's name may be
+    too long.
+    """
+    return f"bud-{deployment_id}"
 
 
-def mark(cluster: str) -> Json:
-    """For a cluster with this id."""
+def mark(cluster_id: str) -> Json:
+    """Return the ConfigMap that marks a cluster as managed by the platform."""
     metadata = {"name": MARK, "labels": MANAGED}
-    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"cluster_id": cluster}}
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"cluster_id": cluster_id}}
 
 
 def _metadata(job: Json) -> Json:
+    """Return the name and labels that all Kubernetes objects of a deployed model share."""
     labels = MANAGED | {"bud.dev/endpoint": job["endpoint_name"][:LABEL].strip("-"), DEPLOYMENT_ID: job["id"]}
     return {"name": name_of(job["id"]), "labels": labels}
 
 
 def card(job: Json, text: str) -> Json:
-    """The model itself, as the settings of its instances."""
+    """Return the ConfigMap that passes the model card, which stands in for real weights, to the model's pods."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": _metadata(job), "data": {"CARD": text}}
 
 
 def service(job: Json) -> Json:
-    """The address of its instances."""
+    """Return the Service for a deployed model."""
     spec = {"selector": {DEPLOYMENT_ID: job["id"]}, "ports": [{"name": "http", "port": PORT}]}
     return {"apiVersion": "v1", "kind": "Service", "metadata": _metadata(job), "spec": spec}
 
 
 def deployment(job: Json, image: str) -> Json:
-    """Its instances."""
-    processor, memory = job["need_cpu_m"], job["need_memory_mi"]
+    """Return the Deployment for a deployed model."""
+    millicores, memory = job["need_cpu_m"], job["need_memory_mi"]
     container = {
         "name": "engine",
         "image": image,
         "imagePullPolicy": "IfNotPresent",
         "args": ["bud_stack.engine"],
         "ports": [{"name": "http", "containerPort": PORT}],
-        "env": [{"name": "DRAIN_S", "value": "2"}],  # seconds until every machine knows that an instance goes
+        "env": [{"name": "DRAIN_S", "value": "2"}],  # until every node has stopped routing to a terminating pod
         "envFrom": [{"configMapRef": {"name": name_of(job["id"])}}],
         "resources": {
-            "requests": {"cpu": f"{processor}m", "memory": f"{memory}Mi"},
+            "requests": {"cpu": f"{millicores}m", "memory": f"{memory}Mi"},
             "limits": {"memory": f"{2 * memory}Mi"},
         },
-        # Often, so that a start is seen soon; five misses, so that a busy machine takes nothing out of service.
+        # Probe often to notice the start quickly, and allow five failures so that a busy node causes no outage.
         "readinessProbe": {"httpGet": {"path": "/readyz", "port": PORT}, "periodSeconds": 1, "failureThreshold": 5},
         "securityContext": {
             "readOnlyRootFilesystem": True,
@@ -63,7 +66,7 @@ def deployment(job: Json, image: str) -> Json:
     pod = {
         "enableServiceLinks": False,
         "automountServiceAccountToken": False,
-        "terminationGracePeriodSeconds": 8,  # those 2, and 5 for answers under way
+        "terminationGracePeriodSeconds": 8,  # covers DRAIN_S, and 5 s for in-flight requests
         "securityContext": {"runAsUser": USER, "runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}},
         "volumes": [{"name": "run", "emptyDir": {"medium": "Memory", "sizeLimit": "1Mi"}}],
         "containers": [container],

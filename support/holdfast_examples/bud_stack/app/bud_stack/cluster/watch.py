@@ -1,4 +1,4 @@
-"""How clusters and deployed models are when their workflows are long over."""
+"""Monitors clusters and deployed models after their workflows have ended."""
 
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
@@ -16,57 +16,62 @@ CLUSTERS = """SELECT cluster.*, workflow_id::text FROM cluster JOIN job USING (i
   WHERE status IN ('available', 'not_available')"""
 DEPLOYMENTS = """SELECT deployment.*, workflow_id::text FROM deployment JOIN job USING (id)
   WHERE cluster_id = %s AND status IN ('running', 'unhealthy')"""
-AT_ONCE = 8  # clusters: one that does not answer must not hold up the others
+AT_ONCE = 8  # clusters are polled in parallel, so that an unresponsive one does not delay the others
 
 
 def inventory(means: Means) -> list[Json]:
-    """Every cluster with the room that it has now."""
+    """Return every cluster with its status, and with its current capacity if it is available."""
 
-    def look(row: DictRow) -> Json:
-        told = {name: row[name] for name in ("id", "name", "status", "namespace")}
+    def describe(row: DictRow) -> Json:
+        summary = {name: row[name] for name in ("id", "name", "status", "namespace")}
         try:
             with means.cluster(row["configuration_encrypted"]) as cluster:
-                return told | cluster.room() if row["status"] == "available" else told
+                return summary | cluster.room() if row["status"] == "available" else summary
         except Failed:
-            return told | {"status": "not_available"}
+            return summary | {"status": "not_available"}
 
     with ThreadPoolExecutor(AT_ONCE) as threads:
-        return list(threads.map(look, means.rows(CLUSTERS)))
+        return list(threads.map(describe, means.rows(CLUSTERS)))
 
 
 def look_at_all(means: Means) -> None:
-    """Tells budapp what has changed."""
+    """Poll all clusters and their models, and report each change of status to budapp."""
     if only_pretends():
         return
     with ThreadPoolExecutor(AT_ONCE) as threads:
-        list(threads.map(lambda row: _look_at(means, row), means.rows(CLUSTERS)))
+        list(threads.map(lambda row: _poll_cluster(means, row), means.rows(CLUSTERS)))
 
 
-def _look_at(means: Means, row: DictRow) -> None:
-    deployed = means.rows(DEPLOYMENTS, row["id"])  # first: what is in service by now must be found afterwards
+def _poll_cluster(means: Means, row: DictRow) -> None:
+    """Poll one cluster and its models, and report each change of status to budapp."""
+    # Read the database first: every model that is in service by now must then appear in the cluster's list.
+    deployments = means.rows(DEPLOYMENTS, row["id"])
     try:
         with means.cluster(row["configuration_encrypted"]) as cluster:
-            there = {one["metadata"]["name"]: one.get("status", {}) for one in cluster.listed("deployments")}
-    except Failed as why:
-        _note(means, "cluster", row, "not_available", str(why))
+            statuses = {item["metadata"]["name"]: item.get("status", {}) for item in cluster.listed("deployments")}
+    except Failed as error:
+        _update_status(means, "cluster", row, "not_available", str(error))
         return
-    _note(means, "cluster", row, "available")
-    for one in deployed:
-        status = there.get(objects.name_of(one["id"]))
+    _update_status(means, "cluster", row, "available")
+    for deployment in deployments:
+        status = statuses.get(objects.name_of(deployment["id"]))
         if status is None:
-            _note(means, "deployment", one, "failure", "The model is not in its cluster any more")
-        elif status.get("readyReplicas", 0) < one["replicas"]:
-            _note(means, "deployment", one, "unhealthy", "Not all instances of the model are ready")
+            _update_status(means, "deployment", deployment, "failure", "The model is not in its cluster any more")
+        elif status.get("readyReplicas", 0) < deployment["replicas"]:
+            _update_status(means, "deployment", deployment, "unhealthy", "Not all instances of the model are ready")
         else:
-            _note(means, "deployment", one, "running")
+            _update_status(means, "deployment", deployment, "running")
 
 
-def _note(means: Means, table: str, row: DictRow, status: str, why: str = "") -> None:
-    """Told first and then noted: what could not be told is found again at the next look."""
+def _update_status(means: Means, table: str, row: DictRow, status: str, reason: str = "") -> None:
+    """If the status has changed, report it to budapp and then store it. In this order, the next poll
+    retries a failure.
+    """
     if status == row["status"]:
         return
-    event, now = kinds.CLUSTER_STATUS if table == "cluster" else kinds.DEPLOYMENT_STATUS, datetime.now(UTC).isoformat()
-    content = {"status": status, "message": why, "result": {"at": now}}
+    event = kinds.CLUSTER_STATUS if table == "cluster" else kinds.DEPLOYMENT_STATUS
+    now = datetime.now(UTC).isoformat()
+    content = {"status": status, "message": reason, "result": {"at": now}}
     means.tell(f"{row['id']}:{event}:{status}:{now}", row["workflow_id"], event, content)
     means.rows(f"UPDATE {table} SET status = %s WHERE id = %s AND status = %s", status, row["id"], row["status"])  # noqa: S608
     log.event("status_changed", f"a {table} is {status}", workflow_id=row["workflow_id"], status=status)

@@ -1,4 +1,4 @@
-"""Jobs as workflows of DBOS: what a step has found is kept, so that whoever comes after a crash goes on from there."""
+"""Runs jobs as DBOS workflows, which store each step's result so that a new pod can resume after a crash."""
 
 import logging
 import time
@@ -21,24 +21,26 @@ from bud_stack.web import Json
 
 T = TypeVar("T")
 ENDED = Counter("bud_workflow_steps_total", "Steps that have ended", ["workflow", "step", "status"])
-SHORTEST_S = 0.3  # of a step: whoever looks a few times a second sees each of them
-SHORTEST_ADDING_S = 0.6  # the same for a new cluster: none of its steps waits, and people need time to cancel
-STEPS_A_MINUTE = 3  # what people are told to expect: real models take their time
-CLEAN_UPS = 5  # attempts
+SHORTEST_S = 0.3  # the minimum duration of a step, so that a client that polls sees each of them
+SHORTEST_ADDING_S = 0.6  # longer when adding a cluster: none of those steps waits, and users need time to cancel
+STEPS_A_MINUTE = 3  # for the estimated remaining time, which imitates that of real models
+CLEAN_UPS = 5  # attempts to roll back
 CANCELLED = "Cancelled by user"
 CONSTANT = {"cpu_count": 64, "total_nodes": 4, "available_nodes": 4, "url": "http://127.0.0.1:1", "namespace": "bud"}
 BOOKKEEPING = ("check_duplicate_config", "delete_cluster", "delete_namespace")  # steps that make nothing in a cluster
-TOLD = ("url", "namespace", "cpu_count", "total_nodes", "available_nodes")  # to budapp, of what the steps have found
+TOLD = ("url", "namespace", "cpu_count", "total_nodes", "available_nodes")  # the steps' outputs that budapp gets
 
 
 class Workflows:
-    """Starts jobs, and at once goes on with those that were left unfinished."""
+    """Starts jobs. Creating it also resumes the jobs that an earlier pod left unfinished."""
 
     def __init__(self, means: Means) -> None:
         self._means, settings = means, means.settings
-        place = settings.place(settings.service_name)
-        url = URL.create("postgresql", place["user"], place["password"], place["host"], place["port"], place["dbname"])
-        logging.getLogger("dbos").addHandler(logging.NullHandler())  # then its lines go the way of all others
+        params = settings.place(settings.service_name)
+        url = URL.create(
+            "postgresql", params["user"], params["password"], params["host"], params["port"], params["dbname"]
+        )
+        logging.getLogger("dbos").addHandler(logging.NullHandler())  # makes DBOS log through the root logger
         DBOS(
             config={
                 "name": settings.service_name,
@@ -53,87 +55,101 @@ class Workflows:
 
         @DBOS.workflow(name="job")
         def carry_out(job: Json) -> None:
-            self._carry_out(job)
+            self._run_job(job)
 
         self._workflow = carry_out
         DBOS.launch()
 
     def start(self, job: Json) -> None:
-        """Nothing happens for an id that is known already."""
+        """Start the job's workflow, unless one with its id already exists."""
         with SetWorkflowID(job["id"]):
             DBOS.start_workflow(self._workflow, job)
 
-    def _carry_out(self, job: Json) -> None:
-        names, ends, end = kinds.STEPS[job["kind"]], {}, {"status": COMPLETED, "message": ""}
-        for done, name in enumerate(names):
-            eta = ceil((len(names) - done) / STEPS_A_MINUTE)
-            _once("publish", self._publish, job, name, {"status": STARTED, "message": ""}, eta)
-            end, found = _once(name, self._step, job, name, name == names[-1])
-            job, ends[name] = job | found, end
-            _once("publish", self._publish, job, name, end, eta)
-            if end["status"] != COMPLETED:
-                end = end | {"message": end["message"] + _once("remove_objects", self._clean_up, job)}
+    def _run_job(self, job: Json) -> None:
+        """Run the job's steps in order and publish their progress. After a failure or cancellation, roll back."""
+        names = kinds.STEPS[job["kind"]]
+        outcomes = {}
+        outcome = {"status": COMPLETED, "message": ""}
+        for index, name in enumerate(names):
+            eta = ceil((len(names) - index) / STEPS_A_MINUTE)
+            _run_durably("publish", self._publish, job, name, {"status": STARTED, "message": ""}, eta)
+            outcome, outputs = _run_durably(name, self._run_step, job, name, name == names[-1])
+            job = job | outputs
+            outcomes[name] = outcome
+            _run_durably("publish", self._publish, job, name, outcome, eta)
+            if outcome["status"] != COMPLETED:
+                outcome = outcome | {
+                    "message": outcome["message"] + _run_durably("remove_objects", self._roll_back, job)
+                }
                 break
-        result = {"id": job["id"], "steps": ends} | {name: job[name] for name in TOLD if name in job}
-        _once("publish", self._publish, job, kinds.RESULTS, end | {"result": result}, 0)
+        result = {"id": job["id"], "steps": outcomes} | {name: job[name] for name in TOLD if name in job}
+        _run_durably("publish", self._publish, job, kinds.RESULTS, outcome | {"result": result}, 0)
 
-    def _step(self, job: Json, name: str, last: bool) -> tuple[Json, Json]:
-        """How it has ended, and what it has found."""
-        steps, found, end = Steps(self._means, job), Json(), {"status": COMPLETED, "message": ""}
+    def _run_step(self, job: Json, name: str, is_last: bool) -> tuple[Json, Json]:
+        """Run one step. Return its outcome (status and message), and its outputs for later steps."""
+        steps = Steps(self._means, job)
+        outputs: Json = {}
+        outcome = {"status": COMPLETED, "message": ""}
         self._means.pause()
         log.event("step_started", name, workflow_id=job["workflow_id"], step=name)
         earliest_end = time.monotonic() + (SHORTEST_ADDING_S if job["kind"] == kinds.ONBOARDING else SHORTEST_S)
         try:
             steps.go_on()
-            found = CONSTANT if only_pretends() and name not in BOOKKEEPING else getattr(steps, name)() or {}
+            is_faked = only_pretends() and name not in BOOKKEEPING
+            outputs = CONSTANT if is_faked else (getattr(steps, name)() or {})
             steps.go_on(max(0, earliest_end - time.monotonic()))
-            if last:
+            if is_last:
                 self._finish(job)
         except Cancelled:
-            end = {"status": TERMINATED, "message": CANCELLED}
-        except Failed as why:
-            end = {"status": FAILED, "message": str(why)}
-        except Exception:  # whoever waits for the workflow must be told
+            outcome = {"status": TERMINATED, "message": CANCELLED}
+        except Failed as error:
+            outcome = {"status": FAILED, "message": str(error)}
+        except Exception:  # even after a bug, the user must learn that the workflow has failed
             log.event("unhandled", "a defect of the service", logging.ERROR, exc_info=True)
-            end = {"status": FAILED, "message": "The cluster service has failed"}
-        ENDED.labels(job["kind"], name, end["status"]).inc()
-        log.event("step_finished", name, workflow_id=job["workflow_id"], step=name, status=end["status"])
-        return end, found
+            outcome = {"status": FAILED, "message": "The cluster service has failed"}
+        ENDED.labels(job["kind"], name, outcome["status"]).inc()
+        log.event("step_finished", name, workflow_id=job["workflow_id"], step=name, status=outcome["status"])
+        return outcome, outputs
 
     def _finish(self, job: Json) -> None:
-        """From now on it cannot be cancelled, and what it has made is in service."""
-        ending = "UPDATE job SET ended = true WHERE id = %s AND cancel_requested_at IS NULL RETURNING id"
-        if not self._means.surely(ending, job["id"]):
+        """End the job, and put its cluster or model into service. Raise Cancelled if a cancellation came first."""
+        mark_ended = "UPDATE job SET ended = true WHERE id = %s AND cancel_requested_at IS NULL RETURNING id"
+        if not self._means.surely(mark_ended, job["id"]):
             raise Cancelled
         self._means.surely("UPDATE cluster SET status = 'available' WHERE id = %s", job["id"])
         self._means.surely("UPDATE deployment SET status = 'running' WHERE id = %s", job["id"])
 
-    def _clean_up(self, job: Json) -> str:
-        """What is to be said beside the reason."""
+    def _roll_back(self, job: Json) -> str:
+        """Roll back a failed or cancelled job. Return text to append to its failure reason, or "" if nothing went
+        wrong.
+        """
         self._means.surely("UPDATE job SET ended = true WHERE id = %s", job["id"])
         if sabotaged("no-rollback"):
             return ""
         self._means.pause()
         log.event("step_started", "remove_objects", workflow_id=job["workflow_id"], step="remove_objects")
-        trouble = ""
+        problem = ""
         for attempt in range(1, CLEAN_UPS + 1):
             try:
                 Steps(self._means, job).remove_objects()
-            except Failed as why:
-                trouble = f". Not everything could be removed: {why}"
+            except Failed as error:
+                problem = f". Not everything could be removed: {error}"
                 self._means.pause(AGAIN_S)
             else:
                 log.event("cleaned_up", "nothing is left", workflow_id=job["workflow_id"], attempt=attempt)
                 return ""
-        return trouble
+        return problem
 
     def _publish(self, job: Json, event: str, content: Json, eta: int) -> None:
-        name = f"{job['id']}:{event}:{content['status']}"
+        """Publish a progress message, retrying until it is sent. When a step starts, also store the
+        remaining minutes.
+        """
+        message_id = f"{job['id']}:{event}:{content['status']}"
         if content["status"] == STARTED:
             self._means.estimate(job["workflow_id"], eta)
-        self._means.patiently(lambda: self._means.tell(name, job["workflow_id"], event, content))
+        self._means.patiently(lambda: self._means.tell(message_id, job["workflow_id"], event, content))
 
 
-def _once(name: str, work: Callable[..., T], *arguments: Any) -> T:
-    """As a step of DBOS: after a crash it is not done again, if it had ended."""
-    return DBOS.run_step({"name": name}, work, *arguments)
+def _run_durably(name: str, function: Callable[..., T], *arguments: Any) -> T:
+    """Run a function as a DBOS step, which is not repeated after a crash if it had finished."""
+    return DBOS.run_step({"name": name}, function, *arguments)

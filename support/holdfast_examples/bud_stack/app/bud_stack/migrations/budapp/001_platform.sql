@@ -1,5 +1,5 @@
--- Nothing that people have made is ever taken out of a table: it is marked. Names stay unique among the rest because whoever
--- gives one holds a lock on it (names.py).
+-- Users' resources are soft-deleted. Names stay unique among the remaining rows, because a transaction that assigns
+-- a name holds an advisory lock on it (app/rules.py).
 CREATE TABLE account (
   id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
   email text NOT NULL,
@@ -25,7 +25,7 @@ CREATE TABLE session (
 );
 CREATE INDEX ON session (user_id);
 
--- Also for addresses without an account: they are counted like the others, or the limit would tell who has one.
+-- Addresses without an account get rows too. Otherwise the limit on emails would reveal who has an account.
 CREATE TABLE reset_token (
   token_hash text PRIMARY KEY,
   email text NOT NULL,
@@ -85,7 +85,7 @@ CREATE TABLE workflow (
   total_steps integer NOT NULL,
   reason text,
   inputs jsonb NOT NULL DEFAULT '{}',
-  access_file text,                       -- encrypted, and only until budcluster has it
+  access_file text,                       -- the encrypted kubeconfig, until budcluster has received it
   steps jsonb NOT NULL DEFAULT '{}',      -- name -> status and message
   created_by uuid NOT NULL REFERENCES account,
   triggered_at timestamptz,
@@ -104,11 +104,11 @@ CREATE INDEX ON workflow_event (workflow_id);
 
 CREATE TABLE cluster (
   id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
-  cluster_id uuid NOT NULL,               -- what budcluster calls it
+  cluster_id uuid NOT NULL,               -- the cluster's id in budcluster
   workflow_id uuid NOT NULL REFERENCES workflow,
   name text NOT NULL,
   status text NOT NULL DEFAULT 'available',
-  status_at timestamptz,                  -- when budcluster has seen it so
+  status_at timestamptz,                  -- when budcluster observed this status
   reason text,
   cpu_count integer NOT NULL,
   total_nodes integer NOT NULL,

@@ -1,10 +1,10 @@
 -- DBOS keeps the steps of each job in its own schema, under the id of the job.
 CREATE TABLE job (
   id uuid PRIMARY KEY,
-  workflow_id uuid NOT NULL,              -- of budapp
+  workflow_id uuid NOT NULL,              -- the workflow's id in budapp
   kind text NOT NULL,
   cancel_requested_at timestamptz,
-  ended boolean NOT NULL DEFAULT false    -- from then on it cannot be cancelled
+  ended boolean NOT NULL DEFAULT false    -- an ended job cannot be cancelled
 );
 CREATE INDEX ON job (workflow_id);
 
