@@ -109,8 +109,9 @@ def _profile_probe(system: Platform, rate: float = _RATE) -> HttpProbe:
 def _start_traffic(
     system: Platform, probes: Sequence[HttpProbe | WriteProbe], ledger: str = "", **options: Any
 ) -> Customers:
-    """Start the probes. The first is the main one, and all count towards the verdict except those with invalid
-    credentials.
+    """Start the probes.
+
+    The first is the main one, and all count towards the verdict except those with invalid credentials.
     """
     groups = {probe.name: "all" for probe in probes if probe.name not in _INVALID_PROBES} if len(probes) > 1 else {}
     run = system.observer.start(ProbePlan(probes, LONGEST_S, unguarded=list(_INVALID_PROBES)))

@@ -44,8 +44,9 @@ WHERE mark IS NOT NULL AND since < now() - make_interval(secs => %s)"""
 
 
 def remove(system: Platform) -> None:
-    """Remove the scenario's test data, and then its namespaces. If a removal fails, finish the rest and
-    raise Broken.
+    """Remove the scenario's test data, and then its namespaces.
+
+    If a removal fails, finish the rest and raise Broken.
     """
     if not system.own.platform_tables:
         _remove_accounts(system)

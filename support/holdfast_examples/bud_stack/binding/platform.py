@@ -148,8 +148,9 @@ class Platform(OnPostgresAndRedis):
         return "2001:db8::" + ":".join(secrets.token_hex(2) for _ in range(4))
 
     def logging_in(self, person: Person, address: str = "", **overrides: Any) -> HttpRequest:
-        """Build this person's login request. `address` is the client IP, and `overrides` replace fields of
-        the body.
+        """Build this person's login request.
+
+        `address` is the client IP, and `overrides` replace fields of the body.
         """
         return self.from_anywhere(
             "/auth/login", {"email": person.email, "password": person.password, **overrides}, address
@@ -189,8 +190,9 @@ class Platform(OnPostgresAndRedis):
         raise Unknown("the customer has no project, but the scenario needs one")
 
     def new_key(self, person: Person) -> Mapping[str, Any]:
-        """Create an API key for this person's first project. The result has the fields `id`, `key` and
-        `project_id`.
+        """Create an API key for this person's first project.
+
+        The result has the fields `id`, `key` and `project_id`.
         """
         body = {"name": self.unique(), "project_id": self.project_of(person)}
         return dict(self.do(person, "POST /credentials/", body).json_field("result"))

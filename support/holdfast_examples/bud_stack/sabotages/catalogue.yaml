@@ -219,7 +219,7 @@
   kind: switch
   change: "slow-two-percent: budgateway delays 2 % of the inference requests by 1.5 s"
   must_fail: [BS-502]
-  named_cause: "Fewer than 99 % of the served customers had their answer within 1 second"
+  named_cause: "Fewer than 99 % of the served customers got a response within 1 second"
   origin: general
   steps: [{switch: slow-two-percent}]
   restart: [Deployment/budgateway]

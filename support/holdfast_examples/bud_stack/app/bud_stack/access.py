@@ -12,8 +12,9 @@ HASHER = PasswordHasher(time_cost=1, memory_cost=8 * 1024, parallelism=1)  # one
 
 
 def digest(secret: str) -> str:
-    """Return the hash under which an API key or a reset code is stored. Both are too long to guess, so SHA-256
-    suffices.
+    """Return the hash under which an API key or a reset code is stored.
+
+    Both are too long to guess, so SHA-256 suffices.
     """
     return hashlib.sha256(f"bud-{secret}".encode()).hexdigest()
 

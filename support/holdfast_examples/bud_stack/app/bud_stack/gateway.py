@@ -44,8 +44,9 @@ class Gateway(Cached):
 
 
 class Table:
-    """An in-memory copy of the API keys and routes that budapp writes to Redis. It stays in use while Redis
-    is down.
+    """An in-memory copy of the API keys and routes that budapp writes to Redis.
+
+    It stays in use while Redis is down.
     """
 
     def __init__(self, settings: Gateway) -> None:
@@ -87,8 +88,9 @@ class Records:
         self.waiting = deque[Json](maxlen=WAITING)
 
     async def send(self) -> None:
-        """Publish the buffered usage records. After an error one may be sent twice, and budmetrics deduplicates it by
-        id.
+        """Publish the buffered usage records.
+
+        After an error one may be sent twice, and budmetrics deduplicates it by id.
         """
         while self.waiting:
             record = self.waiting[0]
@@ -147,8 +149,9 @@ class Door:
         return await self._forward(inference, allowed_models)
 
     async def _forward(self, inference: Json, allowed_models: Json) -> Response:
-        """Forward an inference request to its model and record the usage. Raise Refusal 404 if the model is not
-        allowed.
+        """Forward an inference request to its model and record the usage.
+
+        Raise Refusal 404 if the model is not allowed.
         """
         model_ids = allowed_models.get(inference["model"])
         route = model_ids and await self._table.entry(f"model_table:{model_ids['endpoint_id']}", "providers")
@@ -216,8 +219,9 @@ class Door:
 
 
 async def _read_inference_request(request: Request) -> Json:
-    """Read and parse the body of an inference request. Raise Refusal if it is too large, not JSON, or names
-    no model.
+    """Read and parse the body of an inference request.
+
+    Raise Refusal if it is too large, not JSON, or names no model.
     """
     body = bytearray()
     async for chunk in request.stream():  # read it all, because a client that is still sending would miss the error

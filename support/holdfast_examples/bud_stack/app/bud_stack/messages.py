@@ -1,5 +1,6 @@
-"""Redis connections, and the streams that services use without Dapr. Each entry has a CloudEvent in its
-field `data`.
+"""Redis connections, and the streams that services use without Dapr.
+
+Each entry has a CloudEvent in its field `data`.
 """
 
 import json
@@ -87,8 +88,9 @@ class Reader:
                 await self._process(message)
 
     async def _process(self, message: Entry) -> None:
-        """Handle and acknowledge one message. Leave it pending after a Refusal, and dead-letter it if it is
-        malformed.
+        """Handle and acknowledge one message.
+
+        Leave it pending after a Refusal, and dead-letter it if it is malformed.
         """
         entry_id, fields = message
         if confirms_at_once():

@@ -32,8 +32,9 @@ class Listening(Settings):
 
 
 class Platform(Listening):
-    """The settings that all services receive, even those that do not use them. The ConfigMap bud-settings explains
-    each.
+    """The settings that all services receive, even those that do not use them.
+
+    The ConfigMap bud-settings explains each.
     """
 
     also_known: ClassVar[frozenset[str]] = frozenset({"STATE_KEY_PREFIX"})  # read by the Dapr sidecars

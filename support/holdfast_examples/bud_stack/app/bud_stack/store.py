@@ -49,8 +49,9 @@ class Store(Database):
 
     @asynccontextmanager
     async def rows(self) -> AsyncIterator[Rows]:
-        """Open a transaction. Raise Refusal 503 if the database fails, with the code "outcome_unknown" during the
-        commit.
+        """Open a transaction.
+
+        Raise Refusal 503 if the database fails, with the code "outcome_unknown" during the commit.
         """
         committing = False
         try:

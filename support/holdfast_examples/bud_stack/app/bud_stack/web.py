@@ -76,8 +76,9 @@ class Others:
         self._urls = {name: getattr(settings, f"{name}_url") for name in CALLED}
 
     async def ask(self, service: str, method_and_path: str, **options: Any) -> Json:
-        """Call a service, and return its JSON response. Raise its own Refusal if it rejects the call, or `Away` if it
-        fails.
+        """Call a service, and return its JSON response.
+
+        Raise its own Refusal if it rejects the call, or `Away` if it fails.
         """
         method, path = method_and_path.split()
         try:

@@ -22,8 +22,9 @@ _LOAD_REQUESTS, _LOAD_CONCURRENCY = 120, 12
 
 
 def right_answer(uri: str, prompt: str, max_tokens: int) -> str:
-    """Return the completion that only the model at `uri` gives for this prompt. Each token is six hex
-    digits of a hash.
+    """Return the completion that only the model at `uri` gives for this prompt.
+
+    Each token is six hex digits of a hash.
     """
     return " ".join(hashlib.sha256(f"{uri}|{prompt}|{index}".encode()).hexdigest()[:6] for index in range(max_tokens))
 

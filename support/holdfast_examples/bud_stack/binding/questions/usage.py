@@ -139,8 +139,9 @@ def is_complete() -> ComplaintMatcher[Sequence[Usage]]:
 
 
 def demand_recorded(world: World, limit: float) -> None:
-    """Raise Broken unless every request has its usage record within `limit` seconds. Wait for any fault to
-    end first.
+    """Raise Broken unless every request has its usage record within `limit` seconds.
+
+    Wait for any fault to end first.
     """
     system = platform_of(world)
     if world.find_incident(Incident):

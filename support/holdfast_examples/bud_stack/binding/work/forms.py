@@ -66,8 +66,9 @@ def giving_access(system: Platform, workflow: Work, kubeconfig: str, filename: s
 
 
 def for_cluster(system: Platform, target: Target, kubeconfig: str = "") -> Work:
-    """Fill in the form that adds a cluster, without submitting it. The default kubeconfig is the cluster's
-    valid one.
+    """Fill in the form that adds a cluster, without submitting it.
+
+    The default kubeconfig is the cluster's valid one.
     """
     workflow = begin_cluster(system)
     system.surely(giving_access(system, workflow, kubeconfig or target.access_file()))
@@ -79,8 +80,9 @@ def for_cluster(system: Platform, target: Target, kubeconfig: str = "") -> Work:
 
 
 def for_cloud_model(system: Platform, author: str = "ref", name: str = "") -> Work:
-    """Fill in the form that adds a cloud model, without submitting it. "ref" is the only author that the platform
-    knows.
+    """Fill in the form that adds a cloud model, without submitting it.
+
+    "ref" is the only author that the platform knows.
     """
     demand_open(system.profile, "platform_tables", "example_models")
     workflow = Work(CLOUD, name or system.unique())

@@ -16,7 +16,7 @@ from bud_stack.app.means import PAGES, Application, Means, Page, Visit
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Application.load()
-    means = Means(settings)
+    clients = Means(settings)
     started = False
 
     async def why_not_ready() -> str:
@@ -25,31 +25,31 @@ def main() -> None:
         Only startup needs the database. Afterwards the pod stays ready, so that it can tell customers of an outage.
         """
         nonlocal started
-        reason = "" if started else await means.store.ready()
+        reason = "" if started else await clients.store.ready()
         started = not reason
         return reason
 
     async def call_handler(handler: Page, request: Request) -> Any:
-        return await handler(Visit(means, request))
+        return await handler(Visit(clients, request))
 
     async def write_tables() -> None:
-        async with means.store.rows() as rows:
-            await tables.write(means, rows)
+        async with clients.store.rows() as rows:
+            await tables.write(clients, rows)
 
     async def repeat_orders() -> None:
-        await orders.repeat(means)
+        await orders.repeat(clients)
 
     async def take_over_models() -> None:
-        await models.take_over(means)
+        await models.take_over(clients)
 
     service = Service(settings, why_not_ready)
     periodic_tasks = [
         again_and_again(task, settings.reconcile_s) for task in (write_tables, repeat_orders, take_over_models)
     ]
-    receive = partial(progress.receive, means)
+    receive = partial(progress.receive, clients)
     subscriptions = [] if settings.dapr_url else [direct.subscription(settings, sidecar.PROGRESS, receive)]
     routes = [web.route(route, partial(call_handler, handler)) for route, handler in PAGES.items()]
-    web.serve(service, settings, application(routes, means.store, *periodic_tasks, *subscriptions))
+    web.serve(service, settings, application(routes, clients.store, *periodic_tasks, *subscriptions))
 
 
 if __name__ == "__main__":

@@ -59,8 +59,9 @@ class Profile(Form):
         )
 
     def rank(self) -> tuple[str | None, str | None]:
-        """Return the role and user type to store. Both are None, because users may not choose them, unless
-        sabotaged.
+        """Return the role and user type to store.
+
+        Both are None, because users may not choose them, unless sabotaged.
         """
         return (self.role, self.user_type) if sabotaged("role-from-request") else (None, None)
 
@@ -111,15 +112,15 @@ async def _end_sessions(rows: Rows, account_id: object) -> None:
 
 
 @page("POST /auth/register")
-async def sign_up(visit: Visit) -> Json:
+async def sign_up(context: Visit) -> Json:
     """Create a customer's account, with a first project."""
-    form = await visit.read(SignUp)
-    await count_attempt(visit, visit.means.settings.register_limit)
+    form = await context.read(SignUp)
+    await count_attempt(context, context.means.settings.register_limit)
     password_hash = await asyncio.to_thread(HASHER.hash, form.password)
     role, user_type = form.rank()
 
     async def store() -> None:
-        async with visit.means.store.rows() as rows:
+        async with context.means.store.rows() as rows:
             await rules.claim(rows, "account", form.email)
             values = (
                 form.email,
@@ -138,16 +139,16 @@ async def sign_up(visit: Visit) -> Json:
 
 
 @page("GET /users/me")
-async def profile(visit: Visit) -> Json:
+async def profile(context: Visit) -> Json:
     """Return the caller's user profile."""
-    return {"object": "user.me", "user": _public_fields((await visit.caller()).account)}
+    return {"object": "user.me", "user": _public_fields((await context.caller()).account)}
 
 
 @page("GET /users/me/permissions")
-async def permissions(visit: Visit) -> Json:
+async def permissions(context: Visit) -> Json:
     """Return the caller's global permissions, and those for each project."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
         memberships = await rows.all(projects.VISIBLE, False, caller.id)
     global_scopes = [
         {"name": f"{resource}:manage", "has_permission": caller.is_admin} for resource in ("user", "cluster", "model")
@@ -159,14 +160,14 @@ async def permissions(visit: Visit) -> Json:
 
 
 @page("PATCH /users/{id:uuid}")
-async def change(visit: Visit) -> Json:
+async def change(context: Visit) -> Json:
     """Update the caller's own profile. Reject any attempt to change the role or the permissions."""
-    caller, form = await visit.caller(), await visit.read(Profile)
+    caller, form = await context.caller(), await context.read(Profile)
     requests_privileges = form.role or form.user_type or form.permissions
-    if visit.id != caller.id or (form.rank() == (None, None) and requests_privileges):
+    if context.id != caller.id or (form.rank() == (None, None) and requests_privileges):
         raise forbidden()
     password_hash = await asyncio.to_thread(HASHER.hash, form.password) if form.password else None
-    async with visit.means.store.rows() as rows:
+    async with context.means.store.rows() as rows:
         account = await rows.the(
             "account", CHANGE, form.name, form.company, form.purpose, password_hash, *form.rank(), caller.id
         )
@@ -174,57 +175,58 @@ async def change(visit: Visit) -> Json:
 
 
 @page("GET /users/")
-async def everybody(visit: Visit) -> Json:
+async def everybody(context: Visit) -> Json:
     """List all active accounts. For administrators only."""
-    await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
+    await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
         accounts = await rows.all("SELECT * FROM account WHERE status = 'active' ORDER BY created_at")
-    return visit.query(Leaf).of("users", [_public_fields(account) for account in accounts])
+    return context.query(Leaf).of("users", [_public_fields(account) for account in accounts])
 
 
 @page("DELETE /users/{id:uuid}")
-async def delete(visit: Visit) -> Json:
+async def delete(context: Visit) -> Json:
     """Delete an account, and end its sessions. For administrators only."""
-    await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
-        await rows.the("account", "UPDATE account SET status = 'deleted' WHERE id = %s RETURNING id", visit.id)
-        await _end_sessions(rows, visit.id)
+    await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
+        await rows.the("account", "UPDATE account SET status = 'deleted' WHERE id = %s RETURNING id", context.id)
+        await _end_sessions(rows, context.id)
     return {"object": "user", "message": "The account is deleted."}
 
 
 @page("POST /users/reset-password")
-async def mail_code(visit: Visit) -> Json:
-    """Email a password reset code, and invalidate earlier ones. The response does not reveal whether the account
-    exists.
+async def mail_code(context: Visit) -> Json:
+    """Email a password reset code, and invalidate earlier ones.
+
+    The response does not reveal whether the account exists.
     """
-    email = (await visit.read(Forgotten)).email.lower()
+    email = (await context.read(Forgotten)).email.lower()
     code = secrets.token_urlsafe(32)
     insert_code = """INSERT INTO reset_token VALUES (%s, %s, (SELECT id FROM account WHERE lower(email) = %s
       AND status = 'active' LIMIT 1), now() + make_interval(secs => %s)) RETURNING *"""
-    async with visit.means.store.rows() as rows:
+    async with context.means.store.rows() as rows:
         earlier_codes = await rows.all(
             "UPDATE reset_token SET expires_at = now() WHERE email = %s RETURNING counts", email
         )
         if sum(earlier["counts"] for earlier in earlier_codes) >= MAILS:
             raise too_many()
-        row = await rows.the("code", insert_code, digest(code), email, email, visit.means.settings.reset_code_s)
+        row = await rows.the("code", insert_code, digest(code), email, email, context.means.settings.reset_code_s)
         mail = {"to": email, "template": "reset-password", "token": code, "expires_at": row["expires_at"]}
         if row["user_id"]:
-            await visit.means.send(sidecar.MAILS, row["token_hash"], mail)
+            await context.means.send(sidecar.MAILS, row["token_hash"], mail)
         else:
             # Use Redis here too. Otherwise only known addresses would get an error while it is down.
-            await visit.means.shared("nothing")
+            await context.means.shared("nothing")
     return {"acknowledged": True, "status": "processed"}
 
 
 @page("POST /users/reset-password-with-token")
-async def replace_password(visit: Visit) -> Json:
+async def replace_password(context: Visit) -> Json:
     """Set a new password with a reset code, and end all the account's sessions."""
-    form = await visit.read(Replacement)
+    form = await context.read(Replacement)
     password_hash = await asyncio.to_thread(HASHER.hash, form.new_password)
     use_code = """UPDATE reset_token SET used_at = now() WHERE token_hash = %s AND expires_at > now()
       AND (used_at IS NULL OR NOT %s) AND user_id IS NOT NULL RETURNING user_id"""
-    async with visit.means.store.rows() as rows:
+    async with context.means.store.rows() as rows:
         if (row := await rows.first(use_code, digest(form.token), rules.codes_work_once())) is None:
             raise Refusal(400, "reset_refused", "This code is not valid any more.")
         await rows.all("UPDATE account SET password_hash = %s WHERE id = %s", password_hash, row["user_id"])

@@ -54,62 +54,62 @@ def _kubeconfig_problem(filename: str, text: str) -> str:
 
 
 @page("POST /clusters/clusters")
-async def add(visit: Visit) -> Json:
+async def add(context: Visit) -> Json:
     """Handle one step of the form that adds a cluster. The cluster is listed only after budcluster has set it up."""
-    caller, means = await visit.caller(admin=True), visit.means
-    async with visit.request.form() as form_data:
+    caller, clients = await context.caller(admin=True), context.means
+    async with context.request.form() as form_data:
         fields: Json = {name: value for name, value in form_data.items() if isinstance(value, str) and name != "file"}
         if isinstance(file := form_data.get("configuration_file"), UploadFile):
             fields["file"] = (file.filename or "", (await file.read(LARGEST + 1)).decode(errors="replace"))
     form = checked(pages.taken(Cluster, fields))
-    async with means.store.rows() as rows:
+    async with clients.store.rows() as rows:
         draft = await form.workflow(rows, caller)
         if form.file:
-            draft["access_file"] = means.safe.encrypt(form.file[1].encode()).decode()
+            draft["access_file"] = clients.safe.encrypt(form.file[1].encode()).decode()
         if form.trigger_workflow:
             workflows.demand_inputs(draft["inputs"] | {"file": draft["access_file"]}, "name", "file")
         if "name" in draft["inputs"]:
             await rules.claim(rows, "cluster", draft["inputs"]["name"])
         workflow = await form.store(rows, draft)
     if form.trigger_workflow:
-        await orders.start(means, workflow, draft["current_step"])
+        await orders.start(clients, workflow, draft["current_step"])
     return workflows.shown(workflow)
 
 
 @page("POST /clusters/cancel-onboarding")
-async def cancel(visit: Visit) -> Json:
+async def cancel(context: Visit) -> Json:
     """Cancel a running workflow that adds a cluster."""
-    return await workflows.cancel(visit, kinds.ONBOARDING, "/cluster")
+    return await workflows.cancel(context, kinds.ONBOARDING, "/cluster")
 
 
 @page("GET /clusters/clusters")
-async def listed(visit: Visit) -> Json:
+async def listed(context: Visit) -> Json:
     """List the clusters. For administrators only."""
-    await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
-        return visit.query(Leaf).of("clusters", await rows.all(LISTED, None))
+    await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
+        return context.query(Leaf).of("clusters", await rows.all(LISTED, None))
 
 
 @page("GET /clusters/{id:uuid}")
-async def read(visit: Visit) -> Json:
+async def read(context: Visit) -> Json:
     """Return one cluster. For administrators only."""
-    await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
-        return {"object": "cluster", "cluster": await rows.the("cluster", LISTED, visit.id)}
+    await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
+        return {"object": "cluster", "cluster": await rows.the("cluster", LISTED, context.id)}
 
 
 @page("POST /clusters/{id:uuid}/delete-workflow")
-async def delete(visit: Visit) -> Json:
+async def delete(context: Visit) -> Json:
     """Start the removal of a cluster, unless a model is deployed there.
 
     If the cluster is unreachable, models that are being removed do not count, because their removal cannot finish.
     """
-    caller = await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
-        cluster = await rows.the("cluster", "SELECT * FROM cluster WHERE id = %s FOR UPDATE", visit.id)
+    caller = await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
+        cluster = await rows.the("cluster", "SELECT * FROM cluster WHERE id = %s FOR UPDATE", context.id)
         is_unreachable = cluster["status"] == "not_available"
-        await rules.demand_unused(rows, "cluster", visit.id, ignore_deleting=is_unreachable)
+        await rules.demand_unused(rows, "cluster", context.id, ignore_deleting=is_unreachable)
         inputs = {"cluster_id": str(cluster["cluster_id"])}
         workflow = await workflows.begin_removal(rows, caller, kinds.CLUSTER_DELETION, "cluster", cluster, inputs)
-    await orders.insist(visit.means, workflow)
+    await orders.insist(context.means, workflow)
     return workflows.shown(workflow)

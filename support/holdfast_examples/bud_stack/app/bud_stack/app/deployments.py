@@ -1,5 +1,6 @@
-"""The routes that suggest clusters for a model, and deploy and remove it. The API calls a deployed model an
-endpoint.
+"""The routes that suggest clusters for a model, and deploy and remove it.
+
+The API calls a deployed model an endpoint.
 """
 
 import re
@@ -85,7 +86,7 @@ class Deployment(workflows.Step):
         return super().mistakes() | errors
 
 
-async def _simulate(means: Means, inputs: Json) -> Json:
+async def _simulate(clients: Means, inputs: Json) -> Json:
     """Query the simulator for the clusters that can run the deployment that the form's inputs describe."""
     workflows.demand_inputs(inputs, "model", "deploy_config")
     config = inputs["deploy_config"]
@@ -93,17 +94,17 @@ async def _simulate(means: Means, inputs: Json) -> Json:
     body |= {"input_tokens": config["avg_context_length"], "output_tokens": config["avg_sequence_length"]}
     body |= {f"target_{name}": config[name][1] for name in ("ttft", "e2e_latency") if name in config}
     body["target_throughput_per_user"] = config.get("per_session_tokens_per_sec", [0])[0]
-    return await means.others.ask("budsim", "POST /simulator/run", json=body)
+    return await clients.others.ask("budsim", "POST /simulator/run", json=body)
 
 
 @page("GET /clusters/recommended/{id:uuid}")
-async def suggestions(visit: Visit) -> Json:
+async def suggestions(context: Visit) -> Json:
     """List the available clusters that currently have capacity for this workflow's deployment."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
-        workflow = await workflows.own(rows, caller, visit.id, kinds.DEPLOYMENT)
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
+        workflow = await workflows.own(rows, caller, context.id, kinds.DEPLOYMENT)
         available = await rows.all("SELECT id, cluster_id::text, name FROM cluster WHERE status = 'available'")
-    simulation = await _simulate(visit.means, workflow["inputs"])
+    simulation = await _simulate(context.means, workflow["inputs"])
     available_by_id = {cluster["cluster_id"]: cluster for cluster in available}
     clusters = []
     for recommendation in simulation["recommendations"]:
@@ -147,26 +148,27 @@ async def _validate_and_lock(rows: Rows, caller: Caller, inputs: Json) -> Json:
     return derived
 
 
-async def _recommended_replicas(means: Means, inputs: Json) -> int:
-    """Return the number of replicas that the simulator recommends. Raise Refusal if the chosen cluster does
-    not fit.
+async def _recommended_replicas(clients: Means, inputs: Json) -> int:
+    """Return the number of replicas that the simulator recommends.
+
+    Raise Refusal if the chosen cluster does not fit.
     """
-    for recommendation in (await _simulate(means, inputs))["recommendations"]:
+    for recommendation in (await _simulate(clients, inputs))["recommendations"]:
         if recommendation["cluster_id"] == inputs["cluster_id"]:
             return int(recommendation["metrics"]["replica"])
     raise Refusal(400, "cluster_not_suggested", "This cluster cannot carry the model for so many users.")
 
 
 @page("POST /models/deploy-workflow")
-async def deploy(visit: Visit) -> Json:
+async def deploy(context: Visit) -> Json:
     """Handle one step of the deployment form. Submitting it stores the endpoint, which reserves its name."""
-    caller, form, means = await visit.caller(), await visit.read(Deployment), visit.means
-    async with means.store.rows() as rows:
+    caller, form, clients = await context.caller(), await context.read(Deployment), context.means
+    async with clients.store.rows() as rows:
         draft = await form.workflow(rows, caller)
         inputs = draft["inputs"]
         inputs |= await _validate_and_lock(rows, caller, inputs)
         if "cluster_id" in inputs and (form.cluster_id or form.model_id or form.deploy_config):
-            inputs["replicas"] = await _recommended_replicas(means, inputs)
+            inputs["replicas"] = await _recommended_replicas(clients, inputs)
         if form.trigger_workflow:
             names = ("endpoint_name", "project_id", "model_id", "cluster", "replicas")
             workflows.demand_inputs(inputs, *names)
@@ -174,49 +176,49 @@ async def deploy(visit: Visit) -> Json:
             inputs["endpoint"] = await rows.the("deployment", NEW, draft["id"], *values)
         workflow = await form.store(rows, draft)
     if form.trigger_workflow:
-        await orders.start(means, workflow, draft["current_step"])
+        await orders.start(clients, workflow, draft["current_step"])
     return workflows.shown(workflow)
 
 
 @page("POST /models/cancel-deployment")
-async def cancel(visit: Visit) -> Json:
+async def cancel(context: Visit) -> Json:
     """Cancel a running workflow that deploys a model."""
-    return await workflows.cancel(visit, kinds.DEPLOYMENT, "/deployment")
+    return await workflows.cancel(context, kinds.DEPLOYMENT, "/deployment")
 
 
 @page("GET /endpoints/")
-async def listed(visit: Visit) -> Json:
+async def listed(context: Visit) -> Json:
     """List the deployed models of one project."""
-    caller, query = await visit.caller(), visit.query(OfProject)
-    async with visit.means.store.rows() as rows:
+    caller, query = await context.caller(), context.query(OfProject)
+    async with context.means.store.rows() as rows:
         await caller.project(rows, query.project_id)
         return query.of("endpoints", await rows.all(LISTED, query.project_id, None))
 
 
 @page("GET /endpoints/{id:uuid}/model-cluster-detail")
-async def read(visit: Visit) -> Json:
+async def read(context: Visit) -> Json:
     """Return the details of a deployed model to a member of its project."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
-        endpoint = await rows.the("deployment", LISTED, None, visit.id)
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
+        endpoint = await rows.the("deployment", LISTED, None, context.id)
         await caller.project(rows, endpoint["project_id"])
     return {"object": "endpoint.detail", "result": endpoint}
 
 
 @page("POST /endpoints/{id:uuid}/delete-workflow")
-async def delete(visit: Visit) -> Json:
+async def delete(context: Visit) -> Json:
     """Start the removal of a deployed model. Its gateway route is removed at once, and its pods afterwards."""
-    caller = await visit.caller()
+    caller = await context.caller()
     lock_endpoint = """SELECT endpoint.*, cluster.cluster_id::text AS there FROM endpoint
       JOIN cluster ON cluster.id = endpoint.cluster_id WHERE endpoint.id = %s FOR UPDATE OF endpoint"""
-    async with visit.means.store.rows() as rows:
-        endpoint = await rows.the("deployment", lock_endpoint, visit.id)
+    async with context.means.store.rows() as rows:
+        endpoint = await rows.the("deployment", lock_endpoint, context.id)
         if not caller.sees_all:
             await caller.project(rows, endpoint["project_id"])
         if endpoint["status"] == "deploying":
             raise Refusal(400, "in_use", "This model is still being deployed, and can be cancelled.")
         inputs = {"cluster_id": endpoint["there"], "deployed_by": str(endpoint["workflow_id"])}
         workflow = await workflows.begin_removal(rows, caller, kinds.ENDPOINT_DELETION, "endpoint", endpoint, inputs)
-        await tables.write(visit.means, rows)
-    await orders.insist(visit.means, workflow)
+        await tables.write(context.means, rows)
+    await orders.insist(context.means, workflow)
     return workflows.shown(workflow)

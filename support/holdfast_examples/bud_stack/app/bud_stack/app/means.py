@@ -171,8 +171,9 @@ class Visit:
         return pages.taken(form_class, dict(self.request.query_params))
 
     async def caller(self, *, admin: bool = False) -> Caller:
-        """Authenticate the request. Raise Refusal 401 without a valid session, or 403 if `admin` is required and not
-        met.
+        """Authenticate the request.
+
+        Raise Refusal 401 without a valid session, or 403 if `admin` is required and not met.
         """
         claims = self.means.tokens.read(self.request.headers.get("authorization", "").removeprefix("Bearer "), "access")
         if claims is None:

@@ -45,10 +45,10 @@ class CloudModel(workflows.Step):
         return super().mistakes() | broken(name=(is_valid_name, "1 to 100 characters"))
 
 
-async def take_over(means: Means) -> None:
+async def take_over(clients: Means) -> None:
     """Add the model service's models to the catalogue where missing. A deleted model comes back with a new id."""
-    offered = (await means.others.ask("budmodel", "GET /model-info/catalogue"))["models"]
-    async with means.store.rows() as rows:
+    offered = (await clients.others.ask("budmodel", "GET /model-info/catalogue"))["models"]
+    async with clients.store.rows() as rows:
         await rows.all("SELECT pg_advisory_xact_lock(%s)", TAKING_OVER)
         known_uris = {row["uri"] for row in await rows.all("SELECT uri FROM model WHERE status = 'active'")}
         for uri in {entry["uri"] for entry in offered} - known_uris:
@@ -56,48 +56,49 @@ async def take_over(means: Means) -> None:
 
 
 @page("GET /models/")
-async def listed(visit: Visit) -> Json:
+async def listed(context: Visit) -> Json:
     """List the models of the catalogue. For administrators only."""
-    await visit.caller(admin=True)
-    query = visit.query(Named)
-    async with visit.means.store.rows() as rows:
+    await context.caller(admin=True)
+    query = context.query(Named)
+    async with context.means.store.rows() as rows:
         return query.of("models", await rows.all(LISTED, None, query.name))
 
 
 @page("GET /models/providers")
-async def providers(visit: Visit) -> Json:
+async def providers(context: Visit) -> Json:
     """List the providers of cloud models. For administrators only."""
-    await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
-        return visit.query(Leaf).of("providers", await rows.all("SELECT * FROM provider ORDER BY name"))
+    await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
+        return context.query(Leaf).of("providers", await rows.all("SELECT * FROM provider ORDER BY name"))
 
 
 @page("GET /models/{id:uuid}")
-async def read(visit: Visit) -> Json:
+async def read(context: Visit) -> Json:
     """Return one model of the catalogue. For administrators only."""
-    await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
-        return await rows.the("model", LISTED, visit.id, None)
+    await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
+        return await rows.the("model", LISTED, context.id, None)
 
 
 @page("DELETE /models/{id:uuid}")
-async def delete(visit: Visit) -> Json:
+async def delete(context: Visit) -> Json:
     """Delete a model from the catalogue, unless it is deployed. For administrators only."""
-    await visit.caller(admin=True)
-    async with visit.means.store.rows() as rows:
-        await rows.the("model", "SELECT 1 FROM model WHERE id = %s AND status = 'active' FOR UPDATE", visit.id)
-        await rules.demand_unused(rows, "model", visit.id)
-        await rows.all("UPDATE model SET status = 'deleted' WHERE id = %s", visit.id)
+    await context.caller(admin=True)
+    async with context.means.store.rows() as rows:
+        await rows.the("model", "SELECT 1 FROM model WHERE id = %s AND status = 'active' FOR UPDATE", context.id)
+        await rules.demand_unused(rows, "model", context.id)
+        await rows.all("UPDATE model SET status = 'deleted' WHERE id = %s", context.id)
     return {"object": "model", "message": "The model is deleted."}
 
 
 @page("POST /models/cloud-model-workflow")
-async def add_cloud_model(visit: Visit) -> Json:
-    """Handle one step of the cloud model form. Submitting it stores the model, or fails the workflow with
-    the reason.
+async def add_cloud_model(context: Visit) -> Json:
+    """Handle one step of the cloud model form.
+
+    Submitting it stores the model, or fails the workflow with the reason.
     """
-    caller, form, means = await visit.caller(admin=True), await visit.read(CloudModel), visit.means
-    async with means.store.rows() as rows:
+    caller, form, clients = await context.caller(admin=True), await context.read(CloudModel), context.means
+    async with clients.store.rows() as rows:
         workflow = await form.workflow(rows, caller)
         if form.trigger_workflow:
             workflows.demand_inputs(workflow["inputs"], "provider_id", "name", "uri")
@@ -107,10 +108,10 @@ async def add_cloud_model(visit: Visit) -> Json:
         return workflows.shown(workflow)
     model_id = uuid4()
     try:
-        await _require_known_uri(means, workflow["inputs"]["uri"])
-        await rules.keep(lambda: _store_cloud_model(means, workflow, model_id))
+        await _require_known_uri(clients, workflow["inputs"]["uri"])
+        await rules.keep(lambda: _store_cloud_model(clients, workflow, model_id))
     except Refusal as refusal:
-        async with means.store.rows() as rows:
+        async with clients.store.rows() as rows:
             mark_failed = "UPDATE workflow SET status = 'failed', reason = %s WHERE id = %s AND status = 'in_progress'"
             await rows.all(mark_failed, refusal.message, workflow["id"])
         raise
@@ -123,10 +124,10 @@ async def _reserve_name_and_uri(rows: Rows, inputs: Json) -> None:
     await rules.claim(rows, "origin", inputs["uri"])
 
 
-async def _require_known_uri(means: Means, uri: str) -> None:
+async def _require_known_uri(clients: Means, uri: str) -> None:
     """Raise Refusal unless the model service recognizes this cloud model's URI."""
     try:
-        await means.others.ask("budmodel", "POST /model-info/cloud-model/extract", json={"model_uri": uri})
+        await clients.others.ask("budmodel", "POST /model-info/cloud-model/extract", json={"model_uri": uri})
     except Away:
         if rules.failures_count():
             raise
@@ -134,10 +135,10 @@ async def _require_known_uri(means: Means, uri: str) -> None:
         raise Refusal(400, "unknown_origin", "The model comes from an unknown origin.") from None
 
 
-async def _store_cloud_model(means: Means, workflow: Json, model_id: UUID) -> None:
+async def _store_cloud_model(clients: Means, workflow: Json, model_id: UUID) -> None:
     """Store the cloud model and complete its workflow, in one transaction."""
     inputs = workflow["inputs"]
-    async with means.store.rows() as rows:
+    async with clients.store.rows() as rows:
         await _reserve_name_and_uri(rows, inputs)
         source = (await rows.the("provider", "SELECT type FROM provider WHERE id = %s", inputs["provider_id"]))["type"]
         await rows.all(

@@ -23,66 +23,67 @@ UNANSWERED = """SELECT * FROM workflow WHERE accepted_at IS NULL AND type = ANY(
   AND triggered_at < now() - make_interval(secs => %s)"""
 
 
-async def _send_job_request(means: Means, workflow: Json) -> None:
+async def _send_job_request(clients: Means, workflow: Json) -> None:
     """Send a workflow's job request to budcluster. Raise Refusal unless it is accepted."""
     path, input_names = ORDERS[workflow["type"]]
     body = {name: workflow["inputs"][name] for name in input_names}
     body |= {"notification_metadata": {"workflow_id": str(workflow["id"])}}
     options: Json = {"json": body}
     if workflow["access_file"]:
-        file = ("configuration.yaml", means.safe.decrypt(workflow["access_file"]))
+        file = ("configuration.yaml", clients.safe.decrypt(workflow["access_file"]))
         options = {"data": {"cluster_create_request": json.dumps(body)}, "files": {"configuration": file}}
     key = f"{workflow['id']}:{workflow['type']}"
     idempotency_keys = [key, f"{key}:again"] if sabotaged("invocation-repeated") else [key]
     for idempotency_key in idempotency_keys:
-        await means.others.ask("budcluster", f"POST {path}", headers={"idempotency-key": idempotency_key}, **options)
+        await clients.others.ask("budcluster", f"POST {path}", headers={"idempotency-key": idempotency_key}, **options)
 
 
-async def _mark_acknowledged(means: Means, workflow: Json) -> None:
+async def _mark_acknowledged(clients: Means, workflow: Json) -> None:
     """Record that budcluster has responded, which ends the retries, and drop the stored kubeconfig."""
-    async with means.store.rows() as rows:
+    async with clients.store.rows() as rows:
         await rows.all("UPDATE workflow SET accepted_at = now(), access_file = NULL WHERE id = %s", workflow["id"])
 
 
-async def start(means: Means, workflow: Json, previous_step: int) -> None:
+async def start(clients: Means, workflow: Json, previous_step: int) -> None:
     """Request the job that adds a cluster or deploys a model.
 
     If the job has certainly not started, put the form back to its previous step and raise Refusal. If that is
     uncertain, leave the request to be retried.
     """
     try:
-        await _send_job_request(means, workflow)
+        await _send_job_request(clients, workflow)
     except Refusal as refusal:
         if (isinstance(refusal, Away) and refusal.arrived) or not rules.failures_count():
             log.event("order_unanswered", "it is sent again", logging.WARNING, workflow_id=str(workflow["id"]))
             return
-        async with means.store.rows() as rows:
+        async with clients.store.rows() as rows:
             undo_submission = "UPDATE workflow SET triggered_at = NULL, current_step = %s WHERE id = %s"
             await rows.all(undo_submission, previous_step, workflow["id"])
             await rows.all("DELETE FROM endpoint WHERE workflow_id = %s", workflow["id"])
         raise
-    await _mark_acknowledged(means, workflow)
+    await _mark_acknowledged(clients, workflow)
 
 
-async def insist(means: Means, workflow: Json) -> None:
-    """Send a job request that cannot be undone. If budcluster is down it is retried later; a rejection fails the
-    workflow.
+async def insist(clients: Means, workflow: Json) -> None:
+    """Send a job request that cannot be undone.
+
+    If budcluster is down it is retried later; a rejection fails the workflow.
     """
     try:
-        await _send_job_request(means, workflow)
+        await _send_job_request(clients, workflow)
     except Away:
         return
     except Refusal as refusal:
-        async with means.store.rows() as rows:
+        async with clients.store.rows() as rows:
             mark_failed = "UPDATE workflow SET status = 'failed', reason = %s WHERE id = %s AND status = 'in_progress'"
             if await rows.first(f"{mark_failed} RETURNING id", refusal.message, workflow["id"]):
                 await rows.all("UPDATE endpoint SET status = 'deleted' WHERE workflow_id = %s", workflow["id"])
-    await _mark_acknowledged(means, workflow)
+    await _mark_acknowledged(clients, workflow)
 
 
-async def repeat(means: Means) -> None:
+async def repeat(clients: Means) -> None:
     """Retry each job request that budcluster has not acknowledged, once its first attempt must have timed out."""
-    async with means.store.rows() as rows:
-        unacknowledged = await rows.all(UNANSWERED, list(ORDERS), means.settings.call_timeout_s + 1)
+    async with clients.store.rows() as rows:
+        unacknowledged = await rows.all(UNANSWERED, list(ORDERS), clients.settings.call_timeout_s + 1)
     for workflow in unacknowledged:
-        await insist(means, workflow)
+        await insist(clients, workflow)

@@ -51,14 +51,15 @@ class Event(Form):
     data: Any = None
 
 
-async def handle(means: Means, message_id: str, data: Any) -> None:
-    """Apply a message in one transaction, unless it is a duplicate. Raise ValueError or LookupError if it
-    is malformed.
+async def handle(clients: Means, message_id: str, data: Any) -> None:
+    """Apply a message in one transaction, unless it is a duplicate.
+
+    Raise ValueError or LookupError if it is malformed.
     """
     payload = Payload.model_validate(data["payload"])
     log_fields: Json = {"workflow_id": str(payload.workflow_id), "step": payload.event}
     insert_event = "INSERT INTO workflow_event VALUES (%s, %s, %s, %s) ON CONFLICT DO NOTHING RETURNING 1"
-    async with means.store.rows() as rows:
+    async with clients.store.rows() as rows:
         is_new = await rows.first(insert_event, message_id, payload.workflow_id, payload.event, payload.content.status)
         if payload.content.status == FAILED and not rules.failures_count():
             log.event("step_failed", payload.content.message, logging.ERROR, **log_fields)
@@ -66,14 +67,14 @@ async def handle(means: Means, message_id: str, data: Any) -> None:
         if not is_new:
             applied = False
         elif payload.event in WATCHED:
-            applied = await _apply_status_change(means, rows, payload)
+            applied = await _apply_status_change(clients, rows, payload)
         else:
-            applied = await _apply_progress(means, rows, payload)
+            applied = await _apply_progress(clients, rows, payload)
     log_event = "message_handled" if applied else "event_ignored"
     log.event(log_event, f"{payload.event} is {payload.content.status}", **log_fields)
 
 
-async def _apply_status_change(means: Means, rows: Rows, payload: Payload) -> bool:
+async def _apply_status_change(clients: Means, rows: Rows, payload: Payload) -> bool:
     """Update the status of a cluster or a deployed model. Return False if the message is outdated."""
     table, from_statuses = WATCHED[payload.event]
     content = payload.content
@@ -83,11 +84,11 @@ async def _apply_status_change(means: Means, rows: Rows, payload: Payload) -> bo
     changed = await rows.first(
         update, content.status, content.message, observed_at, payload.workflow_id, from_statuses, observed_at
     )
-    await tables.write(means, rows)
+    await tables.write(clients, rows)
     return bool(changed)
 
 
-async def _apply_progress(means: Means, rows: Rows, payload: Payload) -> bool:
+async def _apply_progress(clients: Means, rows: Rows, payload: Payload) -> bool:
     """Update a workflow's steps, and end the workflow on its final message. Return whether anything changed."""
     lock_workflow = "SELECT * FROM workflow WHERE id = %s AND triggered_at IS NOT NULL FOR UPDATE"
     workflow = await rows.first(lock_workflow, payload.workflow_id)
@@ -110,7 +111,7 @@ async def _apply_progress(means: Means, rows: Rows, payload: Payload) -> bool:
     await rows.all("UPDATE workflow SET steps = %s WHERE id = %s", steps | advanced, workflow["id"])
     if is_final:
         await _finish_workflow(rows, workflow, content)
-        await tables.write(means, rows)
+        await tables.write(clients, rows)
     return is_final or bool(advanced)
 
 
@@ -138,31 +139,33 @@ async def _finish_workflow(rows: Rows, workflow: Json, content: Content) -> None
 
 
 @page("GET /dapr/subscribe")
-async def subscriptions(_visit: Visit) -> list[Json]:
+async def subscriptions(_context: Visit) -> list[Json]:
     """Return the topics that the Dapr sidecar should deliver, and to which route."""
     return [{"pubsubname": sidecar.MESSAGES, "topic": sidecar.PROGRESS, "route": "/notifications"}]
 
 
 @page("POST /notifications")
-async def notified(visit: Visit) -> Json:
+async def notified(context: Visit) -> Json:
     """Accept a message that the Dapr sidecar delivers."""
-    web.demand_service(visit.request, visit.means.settings)
-    event = await visit.read(Event)
-    await receive(visit.means, event.id, event.data)
+    web.demand_service(context.request, context.means.settings)
+    event = await context.read(Event)
+    await receive(context.means, event.id, event.data)
     return {"object": "notification", "status": "SUCCESS"}
 
 
-async def receive(means: Means, message_id: str, data: Any) -> None:
+async def receive(clients: Means, message_id: str, data: Any) -> None:
     """Handle a message. Raise Refusal to have it delivered again.
 
     A malformed message goes to the dead-letter topic from here. Dapr's own dead-lettering would also take valid
     messages that arrive while this service is down.
     """
     try:
-        await handle(means, message_id, data)
+        await handle(clients, message_id, data)
     except Refusal:
         if not messages.confirms_at_once():
             raise
     except (LookupError, TypeError, ValueError) as error:
         log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=message_id)
-        await means.send(sidecar.SET_ASIDE, message_id, {"id": message_id, "data": data, "error": type(error).__name__})
+        await clients.send(
+            sidecar.SET_ASIDE, message_id, {"id": message_id, "data": data, "error": type(error).__name__}
+        )

@@ -82,12 +82,12 @@ async def make(rows: Rows, account_id: Any, form: Project) -> Json:
 
 
 @page("POST /projects/")
-async def create(visit: Visit) -> Json:
+async def create(context: Visit) -> Json:
     """Create a project. Its name must be unique among those that the caller has created."""
-    caller, form = await visit.caller(), await visit.read(Project)
+    caller, form = await context.caller(), await context.read(Project)
 
     async def store() -> Json:
-        async with visit.means.store.rows() as rows:
+        async with context.means.store.rows() as rows:
             await rules.claim(rows, "project", form.name, caller.id)
             return _project_response(await make(rows, caller.id, form))
 
@@ -98,69 +98,71 @@ async def create(visit: Visit) -> Json:
 
 
 @page("GET /projects/")
-async def listed(visit: Visit) -> Json:
+async def listed(context: Visit) -> Json:
     """List the projects that the caller may access."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
         projects = await rows.all(VISIBLE, caller.sees_all, caller.id)
     entries = [_project_response(project) | {"endpoints_count": project["endpoints_count"]} for project in projects]
-    return visit.query(Leaf).of("projects", entries)
+    return context.query(Leaf).of("projects", entries)
 
 
 @page("GET /projects/{id:uuid}")
-async def read(visit: Visit) -> Json:
+async def read(context: Visit) -> Json:
     """Return a project to one of its members."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
-        return _project_response(await caller.project(rows, visit.id))
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
+        return _project_response(await caller.project(rows, context.id))
 
 
 @page("PATCH /projects/{id:uuid}")
-async def change(visit: Visit) -> Json:
+async def change(context: Visit) -> Json:
     """Update a project's name, and its description if one is given."""
-    caller, form = await visit.caller(), await visit.read(Project)
+    caller, form = await context.caller(), await context.read(Project)
     update = "UPDATE project SET name = %s, description = coalesce(%s, description) WHERE id = %s RETURNING *"
-    async with visit.means.store.rows() as rows:
-        project = await caller.project(rows, visit.id, locked=True)
+    async with context.means.store.rows() as rows:
+        project = await caller.project(rows, context.id, locked=True)
         if form.name.lower() != project["name"].lower():
             await rules.claim(rows, "project", form.name, project["created_by"])
-        return _project_response(await rows.the("project", update, form.name, form.description, visit.id))
+        return _project_response(await rows.the("project", update, form.name, form.description, context.id))
 
 
 @page("DELETE /projects/{id:uuid}")
-async def delete(visit: Visit) -> Json:
+async def delete(context: Visit) -> Json:
     """Delete a project and revoke its API keys, unless it has a deployed model."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
-        await caller.project(rows, visit.id, locked=True)
-        await rules.demand_unused(rows, "project", visit.id)
-        await rows.all("UPDATE project SET status = 'deleted' WHERE id = %s", visit.id)
-        if await rows.all("UPDATE credential SET deleted_at = now() WHERE project_id = %s RETURNING id", visit.id):
-            await tables.write(visit.means, rows)
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
+        await caller.project(rows, context.id, locked=True)
+        await rules.demand_unused(rows, "project", context.id)
+        await rows.all("UPDATE project SET status = 'deleted' WHERE id = %s", context.id)
+        if await rows.all("UPDATE credential SET deleted_at = now() WHERE project_id = %s RETURNING id", context.id):
+            await tables.write(context.means, rows)
     return {"object": "project", "message": "The project is deleted."}
 
 
 @page("POST /projects/{id:uuid}/add-users")
-async def add_members(visit: Visit) -> Json:
+async def add_members(context: Visit) -> Json:
     """Add users to a project of which the caller is a member."""
-    caller, form = await visit.caller(), await visit.read(Members)
-    async with visit.means.store.rows() as rows:
-        project = await caller.project(rows, visit.id)
+    caller, form = await context.caller(), await context.read(Members)
+    async with context.means.store.rows() as rows:
+        project = await caller.project(rows, context.id)
         for member in form.users:
             await rows.the("account", "SELECT 1 FROM account WHERE id = %s AND status = 'active'", member.user_id)
-            await rows.all("INSERT INTO project_user VALUES (%s, %s) ON CONFLICT DO NOTHING", visit.id, member.user_id)
+            await rows.all(
+                "INSERT INTO project_user VALUES (%s, %s) ON CONFLICT DO NOTHING", context.id, member.user_id
+            )
     return _project_response(project)
 
 
 @page("POST /credentials/")
-async def make_key(visit: Visit) -> Json:
+async def make_key(context: Visit) -> Json:
     """Create an API key for a project. Only this response ever contains the key."""
-    caller, form = await visit.caller(), await visit.read(Key)
+    caller, form = await context.caller(), await context.read(Key)
     key = f"bud_client_{secrets.token_urlsafe(32)}"
-    async with visit.means.store.rows() as rows:
+    async with context.means.store.rows() as rows:
         await caller.project(rows, form.project_id)
         row = await rows.the("key", KEY, form.name, form.project_id, caller.id, digest(key), key[-4:], form.expiry)
-        await tables.write(visit.means, rows)
+        await tables.write(context.means, rows)
     result = {
         "id": row["id"],
         "name": form.name,
@@ -172,44 +174,46 @@ async def make_key(visit: Visit) -> Json:
 
 
 @page("GET /credentials/")
-async def keys(visit: Visit) -> Json:
+async def keys(context: Visit) -> Json:
     """List a project's API keys, showing only their last four characters."""
-    caller, query = await visit.caller(), visit.query(OfProject)
+    caller, query = await context.caller(), context.query(OfProject)
     statement = """SELECT id, name, '...' || last_characters AS key, project_id, expires_at AS expiry FROM credential
       WHERE project_id = %s AND deleted_at IS NULL ORDER BY name, id"""
-    async with visit.means.store.rows() as rows:
+    async with context.means.store.rows() as rows:
         await caller.project(rows, query.project_id)
         return query.of("credentials", await rows.all(statement, query.project_id))
 
 
 @page("DELETE /credentials/{id:uuid}")
-async def revoke(visit: Visit) -> Json:
+async def revoke(context: Visit) -> Json:
     """Revoke an API key of a project of which the caller is a member."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
-        key = await rows.the("key", "SELECT * FROM credential WHERE id = %s AND deleted_at IS NULL", visit.id)
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
+        key = await rows.the("key", "SELECT * FROM credential WHERE id = %s AND deleted_at IS NULL", context.id)
         await caller.project(rows, key["project_id"])
-        await rows.all("UPDATE credential SET deleted_at = now() WHERE id = %s", visit.id)
-        await tables.write(visit.means, rows)
+        await rows.all("UPDATE credential SET deleted_at = now() WHERE id = %s", context.id)
+        await tables.write(context.means, rows)
     return {"object": "credential", "message": "The key is revoked."}
 
 
-async def _query_usage_service(visit: Visit, path: str) -> Json:
+async def _query_usage_service(context: Visit, path: str) -> Json:
     """Forward a query to the usage service, restricted to the projects that the caller may access."""
-    caller, query = await visit.caller(), (await visit.read(Usage)).model_dump()
-    async with visit.means.store.rows() as rows:
+    caller, query = await context.caller(), (await context.read(Usage)).model_dump()
+    async with context.means.store.rows() as rows:
         memberships = await rows.all("SELECT project_id::text FROM project_user WHERE user_id = %s", caller.id)
     filters = {} if caller.sees_all else {"api_key_project_id": [row["project_id"] for row in memberships]}
-    return await visit.means.others.ask("budmetrics", f"POST /observability/{path}", json=query | {"filters": filters})
+    return await context.means.others.ask(
+        "budmetrics", f"POST /observability/{path}", json=query | {"filters": filters}
+    )
 
 
 @page("POST /metrics/inferences/list")
-async def questions(visit: Visit) -> Json:
+async def questions(context: Visit) -> Json:
     """List the usage records of the caller's projects, one for each inference request."""
-    return await _query_usage_service(visit, "inferences/list")
+    return await _query_usage_service(context, "inferences/list")
 
 
 @page("POST /metrics/aggregated")
-async def totals(visit: Visit) -> Json:
+async def totals(context: Visit) -> Json:
     """Return the usage totals of the caller's projects."""
-    return await _query_usage_service(visit, "metrics/aggregated")
+    return await _query_usage_service(context, "metrics/aggregated")

@@ -50,11 +50,11 @@ def too_many(seconds: int = 0) -> Refusal:
     )
 
 
-def _client_address(visit: Visit) -> str:
+def _client_address(context: Visit) -> str:
     """Return the client's IP address. X-Forwarded-For counts only from the ingress, or from FORWARDED_ALLOW_IPS."""
-    settings = visit.means.settings
-    headers = visit.request.headers
-    peer = visit.request.client.host if visit.request.client else ""
+    settings = context.means.settings
+    headers = context.request.headers
+    peer = context.request.client.host if context.request.client else ""
     token = settings.entrance_token.get_secret_value()
     is_ingress = hmac.compare_digest(headers.get("x-entrance-token", "").encode(), token.encode())
     trusted_proxies = settings.forwarded_allow_ips.split(",")
@@ -63,14 +63,14 @@ def _client_address(visit: Visit) -> str:
     return peer
 
 
-async def count_attempt(visit: Visit, rate: Rate) -> None:
+async def count_attempt(context: Visit, rate: Rate) -> None:
     """Count a request, and raise Refusal 429 if its client has exceeded the route's rate limit.
 
     While Redis is down, no limit applies.
     """
-    key = f"attempts:{visit.request.url.path}:{_client_address(visit)}"
+    key = f"attempts:{context.request.url.path}:{_client_address(context)}"
     try:
-        pipeline = visit.means.cache.pipeline().incr(key).expire(key, rate.seconds, nx=True).pttl(key)
+        pipeline = context.means.cache.pipeline().incr(key).expire(key, rate.seconds, nx=True).pttl(key)
         attempts, _, remaining_ms = await pipeline.execute()
     except RedisError:
         log.event("cache_away", "attempts are not counted")
@@ -87,10 +87,10 @@ def _password_matches(password_hash: str, password: str) -> bool:
 
 
 @page("POST /auth/login")
-async def log_in(visit: Visit) -> Json:
+async def log_in(context: Visit) -> Json:
     """Log a user in. Every failure gets the same error, and attempts during a lockout do not extend it."""
-    form, settings, store = await visit.read(LogIn), visit.means.settings, visit.means.store
-    await count_attempt(visit, settings.login_limit)
+    form, settings, store = await context.read(LogIn), context.means.settings, context.means.store
+    await count_attempt(context, settings.login_limit)
     async with store.rows() as rows:
         account = await rows.first(ACCOUNT, form.email)
     if account is None and sabotaged("login-names-the-account"):
@@ -109,29 +109,29 @@ async def log_in(visit: Visit) -> Json:
             )
             session = await rows.the("session", insert, account["id"], lifetime_s)
             log.event("login", "somebody has logged in", user_id=str(account["id"]))
-            return visit.means.tokens.of(session, settings.access_token_s)
+            return context.means.tokens.of(session, settings.access_token_s)
     log.event("login_refused", "somebody was not let in")
     raise Refusal(400, "login_refused", "The address or the password is wrong.")
 
 
 @page("POST /auth/refresh-token")
-async def renew(visit: Visit) -> Json:
+async def renew(context: Visit) -> Json:
     """Exchange a refresh token for new tokens. One SQL statement does it, so only one concurrent request can win."""
-    form, means = await visit.read(Renewal), visit.means
-    await count_attempt(visit, means.settings.refresh_limit)
-    if claims := means.tokens.read(form.refresh_token, "refresh"):
-        async with means.store.rows() as rows:
+    form, clients = await context.read(Renewal), context.means
+    await count_attempt(context, clients.settings.refresh_limit)
+    if claims := clients.tokens.read(form.refresh_token, "refresh"):
+        async with clients.store.rows() as rows:
             if session := await rows.first(RENEWAL, claims["sid"], claims["jti"], rules.codes_work_once()):
-                return means.tokens.of(session, means.settings.access_token_s)
+                return clients.tokens.of(session, clients.settings.access_token_s)
     raise Refusal(401, "session_ended", "This session has ended. Please log in again.")
 
 
 @page("POST /auth/logout")
-async def log_out(visit: Visit) -> Json:
+async def log_out(context: Visit) -> Json:
     """End a session. The refresh token alone is enough for that."""
-    if claims := visit.means.tokens.read((await visit.read(Renewal)).refresh_token, "refresh"):
+    if claims := context.means.tokens.read((await context.read(Renewal)).refresh_token, "refresh"):
         end_session = "UPDATE session SET ended_at = now() WHERE id = %s AND ended_at IS NULL RETURNING id"
-        async with visit.means.store.rows() as rows:
+        async with context.means.store.rows() as rows:
             if await rows.first(end_session, claims["sid"]):
                 return {"object": "logout", "message": "You have logged out."}
     raise Refusal(400, "logout_refused", "This session has ended already.")

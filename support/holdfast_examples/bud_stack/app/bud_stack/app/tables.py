@@ -18,7 +18,7 @@ KEYS = """SELECT credential.* FROM credential JOIN project ON project.id = proje
   WHERE deleted_at IS NULL AND coalesce(expires_at > now(), true) AND project.status = 'active'"""
 
 
-async def write(means: Means, rows: Rows) -> None:
+async def write(clients: Means, rows: Rows) -> None:
     """Sync the gateway's API keys and routes in Redis with the database. Call this last in a transaction.
 
     A lock admits one writer until its transaction ends, so an old state never replaces a newer one. If Redis is down
@@ -29,16 +29,16 @@ async def write(means: Means, rows: Rows) -> None:
     desired = {f"model_table:{endpoint['id']}": _route_entry(endpoint) for endpoint in endpoints}
     desired |= {f"api_key:{key['hashed_key']}": _api_key_entry(key, endpoints) for key in keys}
     try:
-        names = await means.tables.keys()
-        values = await means.tables.mget(names) if names else []
+        names = await clients.tables.keys()
+        values = await clients.tables.mget(names) if names else []
         current = dict(zip(names, values, strict=True))
         serialized = {name: to_json(entry).decode() for name, entry in desired.items()}
         changed = {name: text for name, text in serialized.items() if text != current.get(name)}
         obsolete = current.keys() - desired.keys()
         if changed:
-            await means.tables.mset(changed)
+            await clients.tables.mset(changed)
         if obsolete:
-            await means.tables.delete(*obsolete)
+            await clients.tables.delete(*obsolete)
     except RedisError:
         log.event("cache_away", "keys and routes stay as they are", logging.WARNING)
         return

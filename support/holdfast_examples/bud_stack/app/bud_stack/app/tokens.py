@@ -21,8 +21,9 @@ class Tokens:
         self._public: Any = self._private.public_key()
 
     def of(self, session: Json, access_s: int) -> Json:
-        """Return a login response with new tokens. The access token lasts `access_s` seconds, but never outlasts the
-        session.
+        """Return a login response with new tokens.
+
+        The access token lasts `access_s` seconds, but never outlasts the session.
         """
         now, expires_at = time.time(), session["expires_at"].timestamp()
         claims = {"iss": ISSUER, "sub": str(session["user_id"]), "sid": str(session["id"])}

@@ -120,51 +120,51 @@ def shown(workflow: Json, eta: int | None = None) -> Json:
 
 
 @page("GET /workflows/{id:uuid}")
-async def read(visit: Visit) -> Json:
+async def read(context: Visit) -> Json:
     """Return a workflow and its progress, to its creator or an administrator."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
-        workflow = await own(rows, caller, visit.id)
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
+        workflow = await own(rows, caller, context.id)
     try:
-        eta = await visit.means.shared(f"eta:{visit.id}") if workflow["status"] == "in_progress" else 0
+        eta = await context.means.shared(f"eta:{context.id}") if workflow["status"] == "in_progress" else 0
         return shown(workflow, eta)
     except Refusal:
-        log.event("eta_not_read", "the remaining time is not known", workflow_id=str(visit.id))
+        log.event("eta_not_read", "the remaining time is not known", workflow_id=str(context.id))
         return shown(workflow)
 
 
 @page("GET /workflows")
-async def listed(visit: Visit) -> Json:
+async def listed(context: Visit) -> Json:
     """List the caller's workflows that are in progress."""
-    caller, query = await visit.caller(), visit.query(OfKind)
+    caller, query = await context.caller(), context.query(OfKind)
     statement = "SELECT * FROM workflow WHERE created_by = %s AND status = 'in_progress' AND coalesce(type = %s, true)"
-    async with visit.means.store.rows() as rows:
+    async with context.means.store.rows() as rows:
         return query.of("workflows", [shown(row) for row in await rows.all(statement, caller.id, query.workflow_type)])
 
 
 @page("DELETE /workflows/{id:uuid}")
-async def delete(visit: Visit) -> Json:
+async def delete(context: Visit) -> Json:
     """Delete a workflow that has not been submitted."""
-    caller = await visit.caller()
-    async with visit.means.store.rows() as rows:
-        demand_not_started(await own(rows, caller, visit.id, locked=True))
-        await rows.all("DELETE FROM workflow WHERE id = %s", visit.id)
+    caller = await context.caller()
+    async with context.means.store.rows() as rows:
+        demand_not_started(await own(rows, caller, context.id, locked=True))
+        await rows.all("DELETE FROM workflow WHERE id = %s", context.id)
     return {"object": "workflow", "message": "The workflow is deleted."}
 
 
-async def cancel(visit: Visit, kind: str, path: str) -> Json:
+async def cancel(context: Visit, kind: str, path: str) -> Json:
     """Cancel a running workflow through budcluster's `path`. Raise Refusal if it is not running, or already cancelled.
 
     The workflow ends once budcluster has rolled back what it had created.
     """
-    caller, form = await visit.caller(), await visit.read(Cancellation)
+    caller, form = await context.caller(), await context.read(Cancellation)
     refusal = Refusal(400, "not_cancellable", "This work cannot be cancelled any more.")
-    async with visit.means.store.rows() as rows:
+    async with context.means.store.rows() as rows:
         row = await own(rows, caller, form.workflow_id, kind, locked=True)
         if row["status"] != "in_progress" or row["cancelled_at"] or not row["triggered_at"]:
             raise refusal
         try:
-            await visit.means.others.ask("budcluster", f"POST {path}/cancel/{row['id']}")
+            await context.means.others.ask("budcluster", f"POST {path}/cancel/{row['id']}")
         except Refusal as error:
             raise (refusal if error.code == refusal.code else error) from None
         await rows.all("UPDATE workflow SET cancelled_at = now() WHERE id = %s", row["id"])

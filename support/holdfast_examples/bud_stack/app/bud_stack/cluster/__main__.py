@@ -76,8 +76,8 @@ async def _run_in_thread(function: Callable[..., Json], *arguments: Any) -> Json
 class Desk:
     """budcluster's HTTP handlers, which accept jobs and describe clusters."""
 
-    def __init__(self, means: Means, workflows: Workflows) -> None:
-        self._means, self._workflows = means, workflows
+    def __init__(self, clients: Means, workflows: Workflows) -> None:
+        self._clients, self._workflows = clients, workflows
 
     def routes(self) -> list[Route]:
         """Return the routes. All of them require the services' token."""
@@ -92,10 +92,10 @@ class Desk:
             "POST /deployment/cancel/{id:uuid}": lambda request: _run_in_thread(
                 self._cancel_job, request.path_params["id"]
             ),
-            "GET /cluster/inventory": lambda _: _run_in_thread(lambda: {"clusters": watch.inventory(self._means)}),
+            "GET /cluster/inventory": lambda _: _run_in_thread(lambda: {"clusters": watch.inventory(self._clients)}),
             "GET /cluster/{id:uuid}/nodes": lambda request: _run_in_thread(self._list_nodes, request.path_params["id"]),
         }
-        return [web.route(route, handler, self._means.settings) for route, handler in handlers.items()]
+        return [web.route(route, handler, self._clients.settings) for route, handler in handlers.items()]
 
     async def add_cluster(self, request: Request) -> Json:
         """Start the job that adds a cluster. The uploaded kubeconfig is encrypted before it is stored."""
@@ -104,7 +104,7 @@ class Desk:
             file = form.get("configuration")
             if not isinstance(file, UploadFile):
                 raise pages.invalid({"field": "configuration", "reason": "a file is needed"})
-            encrypted = self._means.safe.encrypt(await file.read()).decode()
+            encrypted = self._clients.safe.encrypt(await file.read()).decode()
         return await _run_in_thread(
             self._start_job, _build_job(request, kinds.ONBOARDING, order) | {"configuration": encrypted}
         )
@@ -115,7 +115,7 @@ class Desk:
 
     def _start_job(self, job: Json) -> Json:
         """Store a job, start its DBOS workflow, and return the response body. Repeating this is harmless."""
-        execute = self._means.rows
+        execute = self._clients.rows
         job_id = job["id"]
         if "cluster_id" in job:
             clusters = execute("SELECT * FROM cluster WHERE id = %s", job["cluster_id"])
@@ -126,7 +126,7 @@ class Desk:
             if clusters:
                 job["configuration"] = clusters[0]["configuration_encrypted"]
             else:
-                job["configuration"] = self._means.safe.encrypt(b"").decode()
+                job["configuration"] = self._clients.safe.encrypt(b"").decode()
         insert = """WITH new AS (INSERT INTO job VALUES (%s, %s, %s) ON CONFLICT DO NOTHING RETURNING *)
           INSERT INTO deployment SELECT id, %s, %s, %s FROM new WHERE kind = %s"""
         deployment_values = (job.get(name) for name in ("cluster_id", "endpoint_name", "replicas"))
@@ -145,16 +145,16 @@ class Desk:
     def _cancel_job(self, workflow_id: UUID) -> Json:
         """Flag a workflow's job for cancellation. Raise Refusal 409 if it has no running job."""
         request_cancel = "UPDATE job SET cancel_requested_at = now() WHERE workflow_id = %s AND NOT ended RETURNING id"
-        if not sabotaged("cancel-only-marks") and not self._means.rows(request_cancel, workflow_id):
+        if not sabotaged("cancel-only-marks") and not self._clients.rows(request_cancel, workflow_id):
             raise Refusal(409, "not_cancellable", "This work cannot be cancelled any more.")
         return {"message": "The work is being stopped."}
 
     def _list_nodes(self, cluster_id: UUID) -> Json:
         """Return the response body that lists a cluster's nodes. Raise Refusal if it is unknown or unreachable."""
-        if not (rows := self._means.rows("SELECT * FROM cluster WHERE id = %s", cluster_id)):
+        if not (rows := self._clients.rows("SELECT * FROM cluster WHERE id = %s", cluster_id)):
             raise web.not_found("cluster")
         try:
-            with self._means.cluster(rows[0]["configuration_encrypted"]) as cluster:
+            with self._clients.cluster(rows[0]["configuration_encrypted"]) as cluster:
                 return {"nodes": cluster.machines()}
         except Failed as error:
             raise Refusal(400, "cluster_unavailable", "This cluster is not available.") from error
@@ -172,13 +172,13 @@ def main() -> None:
     """Serve until SIGTERM."""
     settings = ClusterService.load().completed()
     service = Service(settings)
-    means = Means(settings, service)
+    clients = Means(settings, service)
 
     async def look_at_clusters() -> None:
-        await asyncio.to_thread(watch.look_at_all, means)
+        await asyncio.to_thread(watch.look_at_all, clients)
 
     status_sync = again_and_again(look_at_clusters, settings.status_sync_s)
-    web.serve(service, settings, pages.application(Desk(means, Workflows(means)).routes(), status_sync))
+    web.serve(service, settings, pages.application(Desk(clients, Workflows(clients)).routes(), status_sync))
     os._exit(0)  # a normal exit would wait for the threads of jobs that the next pod will resume
 
 

@@ -53,8 +53,9 @@ class Kubernetes:
         self._client.close()
 
     def call(self, method: str, path: str, **options: Any) -> Json:
-        """Send a request to the API server, and return its JSON body. Reading or deleting a missing object
-        returns {}.
+        """Send a request to the API server, and return its JSON body.
+
+        Reading or deleting a missing object returns {}.
         """
         try:
             response = self._client.request(method, path, **options)

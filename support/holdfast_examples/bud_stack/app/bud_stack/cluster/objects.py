@@ -10,8 +10,9 @@ LABEL = 63  # the maximum length of a label's value
 
 
 def name_of(deployment_id: str) -> str:
-    """Return the name of a deployment's Kubernetes objects. It uses the id, because the user's name may be
-    too long.
+    """Return the name of a deployment's Kubernetes objects.
+
+    It uses the id, because the user's name may be too long.
     """
     return f"bud-{deployment_id}"
 

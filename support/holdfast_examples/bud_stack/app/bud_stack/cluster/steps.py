@@ -26,18 +26,18 @@ class Cancelled(Exception):
 class Steps:
     """The steps of one job. Each is a method with the name that `kinds.STEPS` gives it."""
 
-    def __init__(self, means: Means, job: Json) -> None:
-        self._means, self._job, self._name = means, job, objects.name_of(job["id"])
+    def __init__(self, clients: Means, job: Json) -> None:
+        self._clients, self._job, self._name = clients, job, objects.name_of(job["id"])
 
     def go_on(self, after_s: float = 0) -> None:
         """Wait `after_s` seconds, and then raise Cancelled if the user has cancelled the job."""
-        self._means.pause(after_s)
-        if self._means.surely("SELECT 1 FROM job WHERE id = %s AND cancel_requested_at IS NOT NULL", self._job["id"]):
+        self._clients.pause(after_s)
+        if self._clients.surely("SELECT 1 FROM job WHERE id = %s AND cancel_requested_at IS NOT NULL", self._job["id"]):
             raise Cancelled
 
     def _open_cluster(self) -> Kubernetes:
         """Return a client for the job's cluster."""
-        return self._means.cluster(self._job["configuration"])
+        return self._clients.cluster(self._job["configuration"])
 
     def determine_cluster_platform(self) -> Json:
         """Return the cluster's Kubernetes version."""
@@ -45,13 +45,14 @@ class Steps:
             return {"version": cluster.call("GET", "/version").get("gitVersion")}
 
     def check_duplicate_config(self) -> None:
-        """Register the cluster's server and namespace for this job. Raise Failed if another job has
-        registered them.
+        """Register the cluster's server and namespace for this job.
+
+        Raise Failed if another job has registered them.
         """
-        job, kubeconfig = self._job, self._means.access(self._job["configuration"])
+        job, kubeconfig = self._job, self._clients.access(self._job["configuration"])
         values = (job["id"], job["name"], kubeconfig.server, kubeconfig.namespace, job["configuration"])
-        self._means.surely("INSERT INTO cluster VALUES (%s, %s, %s, %s, %s) ON CONFLICT DO NOTHING", *values)
-        if not self._means.surely("SELECT 1 FROM cluster WHERE id = %s", job["id"]):
+        self._clients.surely("INSERT INTO cluster VALUES (%s, %s, %s, %s, %s) ON CONFLICT DO NOTHING", *values)
+        if not self._clients.surely("SELECT 1 FROM cluster WHERE id = %s", job["id"]):
             raise Failed("The cluster is already onboarded")
 
     def verify_cluster_connection(self) -> None:
@@ -81,13 +82,14 @@ class Steps:
         }
 
     def transfer_model_to_cluster(self) -> Json:
-        """Download the model, verify its checksum, and store it in the cluster. Return the CPU and memory that a pod
-        needs.
+        """Download the model, verify its checksum, and store it in the cluster.
+
+        Return the CPU and memory that a pod needs.
         """
         try:
-            models = self._means.models.get("/model-info/catalogue").raise_for_status().json()["models"]
+            models = self._clients.models.get("/model-info/catalogue").raise_for_status().json()["models"]
             model = {entry["uri"]: entry for entry in models}[self._job["model"]]
-            card = self._means.models.get(f"/model-info/artefacts/{model['name']}").raise_for_status()
+            card = self._clients.models.get(f"/model-info/artefacts/{model['name']}").raise_for_status()
         except (httpx.HTTPError, KeyError, ValueError) as error:
             raise Failed("The model service has not handed out the model") from error
         if hashlib.sha256(card.content).hexdigest() != model["card_sha256"]:
@@ -99,13 +101,13 @@ class Steps:
     def deploy_to_engine(self) -> Json:
         """Create the model's Deployment and Service, and return its URL and namespace."""
         with self._open_cluster() as cluster:
-            cluster.apply(objects.deployment(self._job, self._means.settings.engine_image))
+            cluster.apply(objects.deployment(self._job, self._clients.settings.engine_image))
             address = cluster.apply(objects.service(self._job))["spec"]["clusterIP"]
             return {"url": f"http://{address}:{objects.PORT}", "namespace": cluster.access.namespace}
 
     def verify_deployment_status(self) -> None:
         """Wait until all the model's pods are ready. Raise Failed if they keep crashing, or on a timeout."""
-        deadline = time.monotonic() + self._means.settings.verify_timeout_s
+        deadline = time.monotonic() + self._clients.settings.verify_timeout_s
         with self._open_cluster() as cluster:
             while True:
                 status = cluster.get("deployments", self._name).get("status", {})
@@ -126,7 +128,7 @@ class Steps:
         deadline = time.monotonic() + KNOWN_EVERYWHERE_S
         successes = 0
         # If connecting takes over a second, the first packet was dropped. Models serve plain HTTP.
-        timeout = httpx.Timeout(self._means.settings.upstream_timeout_s, connect=1)
+        timeout = httpx.Timeout(self._clients.settings.upstream_timeout_s, connect=1)
         with httpx.Client(base_url=self._job["url"], timeout=timeout, trust_env=False, verify=False) as model:  # noqa: S501
             while successes < QUESTIONS:
                 try:
@@ -143,26 +145,26 @@ class Steps:
         If the cluster is unreachable, retry for as long as it is registered.
         """
         query = "SELECT id::text FROM deployment JOIN job USING (id) WHERE workflow_id = %s"
-        for row in self._means.surely(query, self._job["deployed_by"]):
-            while self._means.surely("SELECT 1 FROM cluster WHERE id = %s", self._job["cluster_id"]):
+        for row in self._clients.surely(query, self._job["deployed_by"]):
+            while self._clients.surely("SELECT 1 FROM cluster WHERE id = %s", self._job["cluster_id"]):
                 with suppress(Failed):
                     self._remove_model(row["id"])
                     break
-                self._means.pause(self._means.settings.status_sync_s)
-            self._means.surely("DELETE FROM deployment WHERE id = %s", row["id"])
+                self._clients.pause(self._clients.settings.status_sync_s)
+            self._clients.surely("DELETE FROM deployment WHERE id = %s", row["id"])
 
     def delete_cluster(self) -> None:
         """Unregister the cluster. Its marker ConfigMap stays behind if the cluster is unreachable."""
         with suppress(Failed), self._open_cluster() as cluster:
             cluster.delete("configmaps", objects.MARK)
-        self._means.surely("DELETE FROM cluster WHERE id = %s", self._job["cluster_id"])
+        self._clients.surely("DELETE FROM cluster WHERE id = %s", self._job["cluster_id"])
 
     def remove_objects(self) -> None:
         """Roll back everything that a failed or cancelled job has created."""
         job_id = self._job["id"]
         if self._job["kind"] == kinds.DEPLOYMENT:
             self._remove_model(job_id)
-            self._means.surely("DELETE FROM deployment WHERE id = %s", job_id)
+            self._clients.surely("DELETE FROM deployment WHERE id = %s", job_id)
         elif self._job["kind"] == kinds.ONBOARDING:
             with (
                 suppress(Failed),
@@ -170,7 +172,7 @@ class Steps:
             ):  # without access, the job cannot have created anything
                 if cluster.get("configmaps", objects.MARK).get("data") == objects.mark(job_id)["data"]:
                     cluster.delete("configmaps", objects.MARK)
-            self._means.surely("DELETE FROM cluster WHERE id = %s", job_id)
+            self._clients.surely("DELETE FROM cluster WHERE id = %s", job_id)
 
     def _remove_model(self, deployment_id: str) -> None:
         """Delete a model's Kubernetes objects, and wait for its pods to terminate. Raise Failed on a timeout."""
@@ -181,4 +183,4 @@ class Steps:
             while cluster.listed("pods", f"{objects.DEPLOYMENT_ID}={deployment_id}"):
                 if time.monotonic() > deadline:
                     raise Failed("Instances of the model are still in the cluster")
-                self._means.pause(LOOK_S)
+                self._clients.pause(LOOK_S)

@@ -19,59 +19,60 @@ DEPLOYMENTS = """SELECT deployment.*, workflow_id::text FROM deployment JOIN job
 AT_ONCE = 8  # clusters are polled in parallel, so that an unresponsive one does not delay the others
 
 
-def inventory(means: Means) -> list[Json]:
+def inventory(clients: Means) -> list[Json]:
     """Return every cluster with its status, and with its current capacity if it is available."""
 
     def describe(row: DictRow) -> Json:
         summary = {name: row[name] for name in ("id", "name", "status", "namespace")}
         try:
-            with means.cluster(row["configuration_encrypted"]) as cluster:
+            with clients.cluster(row["configuration_encrypted"]) as cluster:
                 return summary | cluster.room() if row["status"] == "available" else summary
         except Failed:
             return summary | {"status": "not_available"}
 
     with ThreadPoolExecutor(AT_ONCE) as threads:
-        return list(threads.map(describe, means.rows(CLUSTERS)))
+        return list(threads.map(describe, clients.rows(CLUSTERS)))
 
 
-def look_at_all(means: Means) -> None:
+def look_at_all(clients: Means) -> None:
     """Poll all clusters and their models, and report each change of status to budapp."""
     if only_pretends():
         return
     with ThreadPoolExecutor(AT_ONCE) as threads:
-        list(threads.map(lambda row: _poll_cluster(means, row), means.rows(CLUSTERS)))
+        list(threads.map(lambda row: _poll_cluster(clients, row), clients.rows(CLUSTERS)))
 
 
-def _poll_cluster(means: Means, row: DictRow) -> None:
+def _poll_cluster(clients: Means, row: DictRow) -> None:
     """Poll one cluster and its models, and report each change of status to budapp."""
     # Read the database first: every model that is in service by now must then appear in the cluster's list.
-    deployments = means.rows(DEPLOYMENTS, row["id"])
+    deployments = clients.rows(DEPLOYMENTS, row["id"])
     try:
-        with means.cluster(row["configuration_encrypted"]) as cluster:
+        with clients.cluster(row["configuration_encrypted"]) as cluster:
             statuses = {item["metadata"]["name"]: item.get("status", {}) for item in cluster.listed("deployments")}
     except Failed as error:
-        _update_status(means, "cluster", row, "not_available", str(error))
+        _update_status(clients, "cluster", row, "not_available", str(error))
         return
-    _update_status(means, "cluster", row, "available")
+    _update_status(clients, "cluster", row, "available")
     for deployment in deployments:
         status = statuses.get(objects.name_of(deployment["id"]))
         if status is None:
-            _update_status(means, "deployment", deployment, "failure", "The model is not in its cluster any more")
+            _update_status(clients, "deployment", deployment, "failure", "The model is not in its cluster any more")
         elif status.get("readyReplicas", 0) < deployment["replicas"]:
-            _update_status(means, "deployment", deployment, "unhealthy", "Not all instances of the model are ready")
+            _update_status(clients, "deployment", deployment, "unhealthy", "Not all instances of the model are ready")
         else:
-            _update_status(means, "deployment", deployment, "running")
+            _update_status(clients, "deployment", deployment, "running")
 
 
-def _update_status(means: Means, table: str, row: DictRow, status: str, reason: str = "") -> None:
-    """If the status has changed, report it to budapp and then store it. In this order, the next poll
-    retries a failure.
+def _update_status(clients: Means, table: str, row: DictRow, status: str, reason: str = "") -> None:
+    """If the status has changed, report it to budapp and then store it.
+
+    In this order, the next poll retries a failure.
     """
     if status == row["status"]:
         return
     event = kinds.CLUSTER_STATUS if table == "cluster" else kinds.DEPLOYMENT_STATUS
     now = datetime.now(UTC).isoformat()
     content = {"status": status, "message": reason, "result": {"at": now}}
-    means.tell(f"{row['id']}:{event}:{status}:{now}", row["workflow_id"], event, content)
-    means.rows(f"UPDATE {table} SET status = %s WHERE id = %s AND status = %s", status, row["id"], row["status"])  # noqa: S608
+    clients.tell(f"{row['id']}:{event}:{status}:{now}", row["workflow_id"], event, content)
+    clients.rows(f"UPDATE {table} SET status = %s WHERE id = %s AND status = %s", status, row["id"], row["status"])  # noqa: S608
     log.event("status_changed", f"a {table} is {status}", workflow_id=row["workflow_id"], status=status)

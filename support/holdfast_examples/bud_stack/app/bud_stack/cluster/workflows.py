@@ -34,8 +34,8 @@ TOLD = ("url", "namespace", "cpu_count", "total_nodes", "available_nodes")  # th
 class Workflows:
     """Starts jobs. Creating it also resumes the jobs that an earlier pod left unfinished."""
 
-    def __init__(self, means: Means) -> None:
-        self._means, settings = means, means.settings
+    def __init__(self, clients: Means) -> None:
+        self._clients, settings = clients, clients.settings
         params = settings.place(settings.service_name)
         url = URL.create(
             "postgresql", params["user"], params["password"], params["host"], params["port"], params["dbname"]
@@ -87,10 +87,10 @@ class Workflows:
 
     def _run_step(self, job: Json, name: str, is_last: bool) -> tuple[Json, Json]:
         """Run one step. Return its outcome (status and message), and its outputs for later steps."""
-        steps = Steps(self._means, job)
+        steps = Steps(self._clients, job)
         outputs: Json = {}
         outcome = {"status": COMPLETED, "message": ""}
-        self._means.pause()
+        self._clients.pause()
         log.event("step_started", name, workflow_id=job["workflow_id"], step=name)
         earliest_end = time.monotonic() + (SHORTEST_ADDING_S if job["kind"] == kinds.ONBOARDING else SHORTEST_S)
         try:
@@ -114,40 +114,42 @@ class Workflows:
     def _finish(self, job: Json) -> None:
         """End the job, and put its cluster or model into service. Raise Cancelled if a cancellation came first."""
         mark_ended = "UPDATE job SET ended = true WHERE id = %s AND cancel_requested_at IS NULL RETURNING id"
-        if not self._means.surely(mark_ended, job["id"]):
+        if not self._clients.surely(mark_ended, job["id"]):
             raise Cancelled
-        self._means.surely("UPDATE cluster SET status = 'available' WHERE id = %s", job["id"])
-        self._means.surely("UPDATE deployment SET status = 'running' WHERE id = %s", job["id"])
+        self._clients.surely("UPDATE cluster SET status = 'available' WHERE id = %s", job["id"])
+        self._clients.surely("UPDATE deployment SET status = 'running' WHERE id = %s", job["id"])
 
     def _roll_back(self, job: Json) -> str:
-        """Roll back a failed or cancelled job. Return text to append to its failure reason, or "" if nothing went
-        wrong.
+        """Roll back a failed or cancelled job.
+
+        Return text to append to its failure reason, or "" if nothing went wrong.
         """
-        self._means.surely("UPDATE job SET ended = true WHERE id = %s", job["id"])
+        self._clients.surely("UPDATE job SET ended = true WHERE id = %s", job["id"])
         if sabotaged("no-rollback"):
             return ""
-        self._means.pause()
+        self._clients.pause()
         log.event("step_started", "remove_objects", workflow_id=job["workflow_id"], step="remove_objects")
         problem = ""
         for attempt in range(1, CLEAN_UPS + 1):
             try:
-                Steps(self._means, job).remove_objects()
+                Steps(self._clients, job).remove_objects()
             except Failed as error:
                 problem = f". Not everything could be removed: {error}"
-                self._means.pause(AGAIN_S)
+                self._clients.pause(AGAIN_S)
             else:
                 log.event("cleaned_up", "nothing is left", workflow_id=job["workflow_id"], attempt=attempt)
                 return ""
         return problem
 
     def _publish(self, job: Json, event: str, content: Json, eta: int) -> None:
-        """Publish a progress message, retrying until it is sent. When a step starts, also store the
-        remaining minutes.
+        """Publish a progress message, retrying until it is sent.
+
+        When a step starts, also store the remaining minutes.
         """
         message_id = f"{job['id']}:{event}:{content['status']}"
         if content["status"] == STARTED:
-            self._means.estimate(job["workflow_id"], eta)
-        self._means.patiently(lambda: self._means.tell(message_id, job["workflow_id"], event, content))
+            self._clients.estimate(job["workflow_id"], eta)
+        self._clients.patiently(lambda: self._clients.tell(message_id, job["workflow_id"], event, content))
 
 
 def _run_durably(name: str, function: Callable[..., T], *arguments: Any) -> T:
