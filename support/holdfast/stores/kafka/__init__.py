@@ -1,1 +1,1 @@
-"""Apache Kafka in KRaft mode, with combined or separate controllers."""
+"""The store plugin for Apache Kafka in KRaft mode, with combined or dedicated controllers."""

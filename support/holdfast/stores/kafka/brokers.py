@@ -1,4 +1,4 @@
-"""Asks Kafka's brokers through the observer, and tells one that is down from one that keeps holdfast out."""
+"""Queries Kafka's brokers through the observer, and distinguishes a broker that is down from denied access."""
 
 from __future__ import annotations
 
@@ -12,78 +12,83 @@ from holdfast.stores.kafka.section import KafkaSection
 from holdfast.stores.kafka.view import View, pod_behind
 
 Answer = Mapping[str, Any]
-_ASK_S = 3.0  # a healthy broker answers in milliseconds
-_SLOW_S = 10.0  # for what goes through the controller, or reads records
+_QUERY_TIMEOUT_S = 3.0  # a healthy broker responds in milliseconds
+_SLOW_QUERY_TIMEOUT_S = 10.0  # for requests that go through the controller, or read records
 _LOOPBACK = re.compile(r"localhost|127\.[\d.]+|::1")
-_LISTENER = (
-    "Say whether this listener wants TLS or SASL: `tls: true`, with `certificate` and `key` if it wants a client's; "
-    "`user`, `password` and `mechanism`."
+_LISTENER_REMEDY = (
+    "If this listener requires TLS, set `tls: true` in the profile, or `tls.certificate` and `tls.key` for a client "
+    "certificate. If it requires SASL, set `user`, `password` and `mechanism`."
 )
-_ACLS = (
-    "Allow the account Create, Delete, Write and Read on the topics with the prefix {prefix}holdfast-. "
-    "Where it may use only another prefix, name that (key `prefix`)."
+_ACL_REMEDY = (
+    "Grant the account Create, Delete, Write and Read on the topics with the prefix {prefix}holdfast-. "
+    "If it is restricted to another prefix, set `prefix` in the profile."
 )
-_REMEDIES = {
+_REMEDY_BY_ERROR = {
     "SASL_AUTHENTICATION_FAILED": "Correct `user`, `password` or `mechanism` in the profile.",
-    "UNSUPPORTED_SASL_MECHANISM": "Name a mechanism that it offers (key `mechanism`).",
-    "ILLEGAL_SASL_STATE": "This listener has no SASL: leave out `user` and `password`, or name another `port`.",
-    "TOPIC_AUTHORIZATION_FAILED": _ACLS,
-    "TOPIC_DELETION_DISABLED": "holdfast makes no topic that it could not remove. Set `delete.topic.enable=true`.",
-    "POLICY_VIOLATION": "Name a `prefix` that the cluster's policy for new topics accepts, or have it exempted.",
+    "UNSUPPORTED_SASL_MECHANISM": "Set `mechanism` in the profile to one that the broker offers.",
+    "ILLEGAL_SASL_STATE": "This listener does not use SASL. Remove `user` and `password`, or set another `port`.",
+    "TOPIC_AUTHORIZATION_FAILED": _ACL_REMEDY,
+    "TOPIC_DELETION_DISABLED": "Set `delete.topic.enable=true`, so that holdfast can delete its test topic afterwards.",
+    "POLICY_VIOLATION": "Set a `prefix` that the cluster's topic creation policy accepts, or exempt holdfast's topics.",
 }
 
 
 class Brokers:
-    """The pods of one entry."""
+    """A client for the broker pods of one Kafka cluster."""
 
     def __init__(self, store: Workload, entry: KafkaSection) -> None:
-        self._store, self._entry = store, entry
-        self._access = Access(store, entry.port, "port", _LISTENER)
-        self._names: dict[int, str] = {}  # kept, because metadata leaves out a fenced broker
+        self._store = store
+        self._entry = entry
+        self._access = Access(store, entry.port, "port", _LISTENER_REMEDY)
+        self._pod_names_by_id: dict[int, str] = {}  # kept, because metadata leaves out a fenced broker
 
     @cached_property
     def way(self) -> Answer:
-        """How a question or a probe gets in."""
+        """The port, credentials and TLS settings with which queries and probes connect."""
         entry = self._entry
         password = password_of(self._store, entry.password) if entry.password else ""
-        if entry.password.endswith("/client-passwords"):  # Bitnami's list, whose first is that of its first user
+        if entry.password.endswith("/client-passwords"):  # Bitnami lists one password per user; use the first user's
             password = password.partition(",")[0]
         login = {"user": entry.user, "password": password, "mechanism": entry.mechanism}
         return {"port": entry.port, "login": {**login, "tls": tls_of(self._store, entry.tls)}}
 
     def look(self, topics: Sequence[str] | None) -> View:
-        """Query every pod for these topics, or for all. Raise Unknown if the profile does not fit the brokers."""
+        """Fetch every broker's metadata for `topics`, or for all topics if that is None.
+
+        Raise Unknown if the profile does not match the brokers.
+        """
         pods = sorted((pod for pod in self._store.pods() if not pod.leaving), key=lambda pod: pod.name)
-        answers = self.ask_each(pods, "look", topics=topics)
-        errors = {name: str(answer["trouble"]) for name, answer in answers.items() if "trouble" in answer}
-        metadata = {name: answer for name, answer in answers.items() if name not in errors}
-        self._learn_names(pods, metadata)
-        unlisted = [pod.name for pod in pods if pod.name not in self._names.values()]
+        responses = self.ask_each(pods, "look", topics=topics)
+        errors = {name: str(response["trouble"]) for name, response in responses.items() if "trouble" in response}
+        metadata = {name: response for name, response in responses.items() if name not in errors}
+        self._map_brokers_to_pods(pods, metadata)
+        unlisted = [pod.name for pod in pods if pod.name not in self._pod_names_by_id.values()]
         replicas: set[int] = set()
-        for answer in metadata.values():
-            for partitions in answer["topics"].values():
+        for response in metadata.values():
+            for partitions in response["topics"].values():
                 for partition in partitions:
                     replicas.update(partition["replicas"])
-        idle = [
+        not_listening = [
             pod.name for pod in pods if pod.ready and pod.name in unlisted and "refused" in errors.get(pod.name, "")
         ]
-        if idle and replicas and replicas <= self._names.keys():  # every broker is accounted for, so none is down
+        # If every replica's broker is accounted for, such a pod is not a broker that is down.
+        if not_listening and replicas and replicas <= self._pod_names_by_id.keys():
             raise Unknown(
                 Explanation(
-                    f"{idle[0]} is ready, but it is no broker: nothing listens on its port {self._entry.port}",
-                    remedies=["Name the workload of controllers that are no brokers under `controllers`."],
+                    f"{not_listening[0]} is ready, but is not a broker: nothing listens on its port {self._entry.port}",
+                    remedies=["If it is a dedicated controller, move its workload to `controllers` in the profile."],
                 )
             )
-        down = [name for name in errors if metadata and name in unlisted]  # their peers miss them, too
+        down = [name for name in errors if metadata and name in unlisted]  # the other brokers do not list them either
         self._access.judge(pods, errors, down=down)
-        silent = {name: f"{name} does not answer: {error}" for name, error in errors.items()}
-        return View(pods, metadata, silent, dict(self._names))
+        silent = {name: f"{name} does not respond: {error}" for name, error in errors.items()}
+        return View(pods, metadata, silent, dict(self._pod_names_by_id))
 
-    def _learn_names(self, pods: Sequence[Pod], metadata: Mapping[str, Answer]) -> None:
+    def _map_brokers_to_pods(self, pods: Sequence[Pod], metadata: Mapping[str, Answer]) -> None:
         """Map broker ids to pods. On the first poll, raise Unknown if all pods are ready and a broker matches none."""
         advertised: set[tuple[int, str]] = set()
-        for answer in metadata.values():
-            advertised.update((node, host) for node, host, _ in answer["brokers"])
+        for response in metadata.values():
+            advertised.update((node, host) for node, host, _ in response["brokers"])
         is_single = len(advertised) == len(pods) == self._entry.least == 1  # a single broker may advertise any name
         all_ready = len(pods) >= self._entry.least and all(pod.ready for pod in pods)
         names: dict[int, str] = {}
@@ -91,17 +96,20 @@ class Brokers:
             pod = pods[0] if is_single else pod_behind(host, pods)
             if pod:
                 names[node] = pod.name
-            elif all_ready and not self._names:
-                headline = f"broker {node} advertises {host}, which is none of the entry's pods"
+            elif all_ready and not self._pod_names_by_id:
+                headline = f"broker {node} advertises {host}, which matches none of the pods in the profile"
                 remedy = (
-                    "Name the workloads of all brokers, and as `port` that of a listener that advertises "
-                    "the pods' names or addresses."
+                    "List the workloads of all brokers in the profile, and set `port` to a listener that advertises "
+                    "the pods' names or IP addresses."
                 )
                 raise Unknown(Explanation(headline, remedies=[remedy]))
-        self._names |= names
+        self._pod_names_by_id |= names
 
     def addresses(self) -> Answer:
-        """Return a probe's bootstrap addresses. Raise Unknown if none of them would outlast a pod."""
+        """Return a probe's bootstrap addresses (`brokers`), and the DNS `suffixes` that short host names need.
+
+        Raise Unknown if no address would still work after the pods are replaced.
+        """
         view = self.look([])
         namespace = self._store.system.namespace
         brokers = list(view.brokers.values())
@@ -110,8 +118,8 @@ class Brokers:
         if not self._entry.services and any(host in pod_ips for host, _ in brokers):
             raise Unknown(
                 Explanation(
-                    "the brokers advertise the addresses of their pods, so a client could not find new pods",
-                    remedies=["Name the Service by which applications find the brokers (key `service`)."],
+                    "the brokers advertise their pod IPs, so a client could not find them after the pods are replaced",
+                    remedies=["Set `service` in the profile to the bootstrap Service that applications use."],
                 )
             )
         suffixes: dict[str, str] = {}
@@ -121,45 +129,54 @@ class Brokers:
             if ":" not in host and (len(labels) == 1 or (len(labels) == 2 and labels[0] in pod_names)):
                 suffixes[host] = f".{namespace}"
             if len(view.pods) == 1 and not pod_behind(host, view.pods):
-                self._demand_reached(host, suffixes.get(host, ""), port)
-        for name, ports in list(self._entry.services.items())[:1]:
+                self._require_reachable(host, suffixes.get(host, ""), port)
+        if self._entry.services:
+            name, ports = next(iter(self._entry.services.items()))
             brokers.append((f"{name}.{namespace}", self._entry.port if self._entry.port in ports else min(ports)))
         return {"brokers": brokers, "suffixes": suffixes}
 
-    def _demand_reached(self, host: str, suffix: str, port: int) -> None:
-        """Raise Unknown unless a single broker is reachable by the name that it advertises in place of its pod's."""
-        trouble = "it is each client's own address"
+    def _require_reachable(self, host: str, suffix: str, port: int) -> None:
+        """Raise Unknown unless the observer can reach a broker at its advertised address."""
+        error = "it is a loopback address"
         if not _LOOPBACK.fullmatch(host):
             request = {**self.way, "port": port, "hosts": [host + suffix], "topics": []}
-            response = self._store.system.observer.ask_store("kafka", "look", request, within=_SLOW_S)
-            trouble = response["error"] or response["each"][0].get("trouble")
-        if trouble:
+            response = self._store.system.observer.ask_store("kafka", "look", request, within=_SLOW_QUERY_TIMEOUT_S)
+            error = response["error"] or response["each"][0].get("trouble")
+        if error:
             raise Unknown(
                 Explanation(
-                    f"the broker advertises {host}:{port}, at which it is not reached: {trouble}",
-                    remedies=["Name as `port` that of a listener that advertises its pod's or its Service's name."],
+                    f"the broker advertises {host}:{port}, but is not reachable there: {error}",
+                    remedies=["Set `port` to a listener that advertises the name of the broker's pod or Service."],
                 )
             )
 
-    def ask_each(self, pods: Sequence[Pod], query: str, within: float = 0.0, **question: Any) -> dict[str, Answer]:
-        """By name of the pod: its answer, or its `trouble`. Raises AccessDenied."""
-        there, within = [pod for pod in pods if pod.ip], within or _ASK_S
-        arguments = {**self.way, **question, "hosts": [pod.ip for pod in there], "milliseconds": int(within * 800)}
-        came = self._store.system.observer.ask_store("kafka", query, arguments, within=within)
-        if came["error"]:
-            raise Unknown(f"the brokers could not be asked: {came['error']}")
-        answers = dict(zip((pod.name for pod in there), came["each"], strict=True))
-        for name, one in answers.items():
-            if remedy := _REMEDIES.get(one.get("refusal", "")):
-                seen = f"{name} answers {one['trouble']}"
-                raise access_denied(self._store.name, seen, remedy.format(prefix=self._entry.prefix))
-        return {pod.name: answers.get(pod.name, {"trouble": "it has no address"}) for pod in pods}
+    def ask_each(self, pods: Sequence[Pod], query: str, within: float = 0.0, **arguments: Any) -> dict[str, Answer]:
+        """Run a query on all these pods, and return the responses by pod name.
 
-    def ask(self, pods: Sequence[Pod], query: str, **question: Any) -> Answer:
-        """The answer of the first of these that gives one. Raises Unknown when none does."""
-        troubles = []
+        The response of a pod that failed has the error under "trouble". Raise AccessDenied if a broker rejects the
+        account. `within` overrides the default timeout, in seconds.
+        """
+        pods_with_ip = [pod for pod in pods if pod.ip]
+        within = within or _QUERY_TIMEOUT_S
+        hosts = [pod.ip for pod in pods_with_ip]
+        request = {**self.way, **arguments, "hosts": hosts, "milliseconds": int(within * 800)}
+        result = self._store.system.observer.ask_store("kafka", query, request, within=within)
+        if result["error"]:
+            raise Unknown(f"the brokers could not be queried: {result['error']}")
+        responses = dict(zip((pod.name for pod in pods_with_ip), result["each"], strict=True))
+        for name, response in responses.items():
+            if remedy := _REMEDY_BY_ERROR.get(response.get("refusal", "")):
+                observation = f"{name} responded with {response['trouble']}"
+                raise access_denied(self._store.name, observation, remedy.format(prefix=self._entry.prefix))
+        return {pod.name: responses.get(pod.name, {"trouble": "it has no IP address"}) for pod in pods}
+
+    def ask(self, pods: Sequence[Pod], query: str, **arguments: Any) -> Answer:
+        """Try a query on each pod in turn, and return the first successful response. Raise Unknown if all fail."""
+        errors = []
         for pod in pods:
-            if "trouble" not in (answer := self.ask_each([pod], query, _SLOW_S, **question)[pod.name]):
-                return answer
-            troubles.append(f"{pod.name}: {answer['trouble']}")
-        raise Unknown(f"no broker answers the question `{query}`: {'; '.join(troubles) or 'none is ready'}")
+            response = self.ask_each([pod], query, _SLOW_QUERY_TIMEOUT_S, **arguments)[pod.name]
+            if "trouble" not in response:
+                return response
+            errors.append(f"{pod.name}: {response['trouble']}")
+        details = "; ".join(errors) or "no broker is ready"
+        raise Unknown(f"the Kafka query `{query}` failed: {details}")

@@ -1,4 +1,4 @@
-"""Kafka in a namespace, and what its manifests risk. The topics' own settings are known only to the brokers."""
+"""Finds Kafka clusters in a namespace, and the risks in their manifests. Topic settings need a live broker."""
 
 from __future__ import annotations
 
@@ -22,153 +22,194 @@ from holdfast.stores.kafka import rules
 
 _PORT = 9092
 _PROGRAM = re.compile(r"^(cp-kafka|cp-server|kafka(-native)?)\s|\skafka$")  # the image's name, or the container's
-_STRIMZI = "strimzi.io/cluster"
+_STRIMZI_CLUSTER_LABEL = "strimzi.io/cluster"
 _MECHANISMS = ("PLAIN", "SCRAM-SHA-512", "SCRAM-SHA-256")
-
-# It stops nothing, since the team's topics may set their own.
 
 
 @dataclass(frozen=True)
-class _Nodes:
-    """The pods of one workload, which have the same roles."""
+class _NodePool:
+    """A workload of Kafka nodes, which all have the same roles, and its Kafka container."""
 
     workload: DeclaredWorkload
     server: Json
 
     @cached_property
-    def told(self) -> Mapping[str, str]:
-        """Its properties: from files, then from the variables that the images of Apache, Confluent and Bitnami read."""
-        lines = re.findall(r"(?m)^[ \t]*([a-z][\w.-]+)[ \t]*=[ \t]*(.*?)[ \t]*$", self.workload.text(self.server))
-        given = ((re.sub("^KAFKA_(CFG_)?", "", key), its) for key, its in self.workload.settings(self.server).items())
-        return dict(lines) | {key.lower().replace("_", "."): value for key, value in given if value}
+    def properties(self) -> Mapping[str, str]:
+        """The server properties. The variables of the Apache, Confluent and Bitnami images override those in files."""
+        manifests = self.workload.text(self.server)
+        properties = dict(re.findall(r"(?m)^[ \t]*([a-z][\w.-]+)[ \t]*=[ \t]*(.*?)[ \t]*$", manifests))
+        for variable, value in self.workload.settings(self.server).items():
+            if value:
+                key = re.sub("^KAFKA_(CFG_)?", "", variable).lower().replace("_", ".")
+                properties[key] = value
+        return properties
 
-    def is_a(self, role: str) -> bool:
-        return role in self.told.get("process.roles", "broker,controller")
+    def has_role(self, role: str) -> bool:
+        """Return whether `process.roles` includes "broker" or "controller". If it is not visible, assume both."""
+        return role in self.properties.get("process.roles", "broker,controller")
 
-    def listener(self) -> tuple[str, int]:
-        """The name and port of the one for applications in the cluster."""
-        named = re.findall(r"([\w-]+)://[^,]*:(\d+)", self.told.get("listeners", ""))
-        private, between = self.told.get("controller.listener.names", ""), self.told.get("inter.broker.listener.name")
-        public = [(name, int(port)) for name, port in named if name not in private.split(",")]
+    def client_listener(self) -> tuple[str, int]:
+        """Return the name and port of the listener that applications in the cluster most likely use."""
+        listeners = re.findall(r"([\w-]+)://[^,]*:(\d+)", self.properties.get("listeners", ""))
+        controller_listeners = self.properties.get("controller.listener.names", "").split(",")
+        inter_broker = self.properties.get("inter.broker.listener.name")
+        candidates = [(name, int(port)) for name, port in listeners if name not in controller_listeners]
 
         def rank(listener: tuple[str, int]) -> tuple[bool, ...]:
+            """Return a sort key that puts the most suitable listener first."""
             name, port = listener
             # Strimzi's replication listener advertises the pods, too, but admits no applications.
-            reserved = name == between and _STRIMZI in self.workload.labels
+            reserved = name == inter_broker and _STRIMZI_CLUSTER_LABEL in self.workload.labels
             unreachable = not self.workload.leading_to(port)
-            return reserved, unreachable, not self._advertises_pods(name), name == between, port != _PORT
+            return reserved, unreachable, not self._advertises_pods(name), name == inter_broker, port != _PORT
 
-        return min(public, key=rank, default=("PLAINTEXT", port_of(self.server, _PORT)))
+        return min(candidates, key=rank, default=("PLAINTEXT", port_of(self.server, _PORT)))
 
     def _advertises_pods(self, listener: str) -> bool:
-        """Whether the listener advertises the pods' names or addresses. True if the manifests leave that open."""
-        hosts = dict(re.findall(r"([\w-]+)://([^,:]*)", self.told.get("advertised.listeners", "")))
+        """Return whether the listener advertises pod names or IPs. Assume so if the manifests do not show it."""
+        hosts = dict(re.findall(r"([\w-]+)://([^,:]*)", self.properties.get("advertised.listeners", "")))
         host = hosts.get(listener, "")
         if not host or re.search(r"\.svc(\.|$)", host):
             return True
         if "$" in host or "placeholder" in host:  # filled in when the pod starts
             return not re.search("(?i)node_?(port|ip|name)|host_?ip|external", host)
-        domain = host.split(".")[1:2]
-        return not domain or any([service["metadata"]["name"]] == domain for service in self.workload.services)
+        labels = host.split(".")
+        return len(labels) == 1 or any(service["metadata"]["name"] == labels[1] for service in self.workload.services)
 
-    def login(self, listener: str) -> tuple[dict[str, Any], list[str]]:
-        """The profile's keys for this listener, and what is missing of them."""
-        protocols = dict(re.findall(r"([\w-]+):(\w+)", self.told.get("listener.security.protocol.map", "")))
-        protocol, own = protocols.get(listener, listener), f"listener.name.{listener.lower()}."
+    def login_keys(self, listener: str) -> tuple[dict[str, Any], list[str]]:
+        """Return the profile's TLS and SASL keys for a listener, and notes on the credentials that were not found."""
+        properties = self.properties
+        protocols = dict(re.findall(r"([\w-]+):(\w+)", properties.get("listener.security.protocol.map", "")))
+        protocol = protocols.get(listener, listener)
+        prefix = f"listener.name.{listener.lower()}."
         keys: dict[str, Any] = {"tls": True} if protocol.endswith("SSL") else {}
-        if (
-            self.told.get(f"{own}ssl.client.auth", self.told.get("ssl.client.auth") if protocol == "SSL" else "")
-            == "required"
-        ):
-            if not (secret := self._strimzi_user("user.key")):
+
+        default_client_auth = properties.get("ssl.client.auth") if protocol == "SSL" else ""
+        if properties.get(f"{prefix}ssl.client.auth", default_client_auth) == "required":
+            secret = self._find_strimzi_user("user.key")
+            if not secret:
                 return keys, ["a client certificate: add `tls: {certificate: <Secret>/<key>, key: <Secret>/<key>}`"]
             keys["tls"] = {"certificate": f"{secret}/user.crt", "key": f"{secret}/user.key"}
         if not protocol.startswith("SASL"):
             return keys, []
-        offered = self.told.get(f"{own}sasl.enabled.mechanisms") or self.told.get("sasl.enabled.mechanisms", "")
-        if not (mechanism := next((one for one in _MECHANISMS if one in offered.upper().split(",")), "")):
-            return keys, [f"a way to sign in: the listener {listener} offers none of {', '.join(_MECHANISMS)}"]
-        keys |= {"mechanism": mechanism} if mechanism != "PLAIN" else {}
-        user, password = self._account(own)
+
+        offered = properties.get(f"{prefix}sasl.enabled.mechanisms") or properties.get("sasl.enabled.mechanisms", "")
+        mechanism = next((name for name in _MECHANISMS if name in offered.upper().split(",")), "")
+        if not mechanism:
+            return keys, [f"a SASL mechanism: the listener {listener} offers none of {', '.join(_MECHANISMS)}"]
+        if mechanism != "PLAIN":
+            keys["mechanism"] = mechanism
+        user, password = self._find_account(prefix)
         if user and password:
             return keys | {"user": user, "password": password}, []
         return keys, ["an account: add `user` and `password: <Secret>/<key>`"]
 
-    def _account(self, prefix: str) -> tuple[str, str]:
+    def _find_account(self, listener_prefix: str) -> tuple[str, str]:
+        """Return a SASL user name and a reference to its password. One of them is empty if no account was found."""
         sources = self.workload.sources(self.server)
-        if users := self.told.get("client.users") or self.told.get("client.user"):
+        if users := self.properties.get("client.users") or self.properties.get("client.user"):
             return users.partition(",")[0], sources.credential(["KAFKA_CLIENT_PASSWORDS?"])[0]
-        if said := re.search(r'\buser_([\w.-]+)="(\$[^"]+)"', self.told.get(f"{prefix}plain.sasl.jaas.config", "")):
-            return said[1], sources.meant_by(said[2])
-        return (secret := self._strimzi_user("sasl.jaas.config")), f"{secret}/password"
+        jaas_config = self.properties.get(f"{listener_prefix}plain.sasl.jaas.config", "")
+        if match := re.search(r'\buser_([\w.-]+)="(\$[^"]+)"', jaas_config):
+            return match[1], sources.meant_by(match[2])
+        user = self._find_strimzi_user("sasl.jaas.config")
+        return user, f"{user}/password"
 
-    def _strimzi_user(self, key: str) -> str:
-        """The Secret of the only KafkaUser that signs in this way; it has the user's name."""
-        secrets = self.workload.around.secret_keys if _STRIMZI in self.workload.labels else {}
-        found = [name for name, keys in secrets.items() if key in keys]
-        return found[0] if len(found) == 1 else ""
+    def _find_strimzi_user(self, secret_key: str) -> str:
+        """Return the name of the only KafkaUser whose Secret has this key, or "". The Secret has the same name."""
+        secrets = self.workload.around.secret_keys if _STRIMZI_CLUSTER_LABEL in self.workload.labels else {}
+        names = [name for name, keys in secrets.items() if secret_key in keys]
+        return names[0] if len(names) == 1 else ""
 
 
-def runs(one: DeclaredWorkload) -> _Nodes | None:
-    """Connect, MirrorMaker and the command-line tools have the same image, but neither roles nor the port."""
-    for server in (its for its in one.containers if _PROGRAM.search(program_of(its))):
-        nodes, ports = _Nodes(one, server), [its["containerPort"] for its in server.get("ports", [])]
-        if _PORT in ports or "process.roles" in nodes.told or "zookeeper.connect" in nodes.told:
-            return nodes
+def runs(workload: DeclaredWorkload) -> _NodePool | None:
+    """Return the workload as a pool of Kafka brokers or controllers, or None if it runs neither.
+
+    Connect, MirrorMaker and the command-line tools use the same image, but have neither roles nor Kafka's port.
+    """
+    for container in workload.containers:
+        if not _PROGRAM.search(program_of(container)):
+            continue
+        pool = _NodePool(workload, container)
+        ports = [port["containerPort"] for port in container.get("ports", [])]
+        if _PORT in ports or "process.roles" in pool.properties or "zookeeper.connect" in pool.properties:
+            return pool
     return None
 
 
-def discover(_around: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    """Each Kafka there. Workloads are one Kafka if they name the same controllers."""
-    groups: dict[object, list[_Nodes]] = {}
-    for nodes in filter(None, map(runs, workloads)):
-        one = nodes.workload
-        if "zookeeper.connect" in nodes.told:
-            what = "a Kafka with ZooKeeper, which holdfast does not know, and never stops"
-            yield Found("", one.name, what, {}, covers=[one])
+def discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+    """Yield each Kafka cluster among the workloads. Workloads with the same controllers form one cluster."""
+    clusters: dict[object, list[_NodePool]] = {}
+    for pool in filter(None, map(runs, workloads)):
+        workload = pool.workload
+        if "zookeeper.connect" in pool.properties:
+            description = "a Kafka with ZooKeeper, which holdfast does not support and never disrupts"
+            yield Found("", workload.name, description, {}, covers=[workload])
             continue
-        voters = nodes.told.get("controller.quorum.voters") or nodes.told.get("controller.quorum.bootstrap.servers", "")
-        shared = "" if re.search(r"localhost|127\.0\.0\.1|\$", voters) else frozenset(voters.split(",")) - {""}
-        groups.setdefault((one.kind, one.labels.get(_STRIMZI) or shared or one.name), []).append(nodes)
-    for group in groups.values():
-        if any(nodes.is_a("broker") for nodes in group):
-            yield _found(group)
+        cluster_id = (
+            workload.labels.get(_STRIMZI_CLUSTER_LABEL) or _controller_addresses(pool.properties) or workload.name
+        )
+        clusters.setdefault((workload.kind, cluster_id), []).append(pool)
+    for pools in clusters.values():
+        if any(pool.has_role("broker") for pool in pools):
+            yield _describe_cluster(pools)
 
 
-def _as_one(group: Sequence[_Nodes]) -> tuple[_Nodes, dict[str, Any]]:
-    """With the profile's keys that name them. What is to change of a StrimziPodSet is set in its Kafka."""
-    first, server = group[0].workload, group[0].server
-    one = replace(first, others=[nodes.workload for nodes in group[1:]])
-    entry = one.entry(server)
-    if cluster := one.labels.get(_STRIMZI):
-        metadata = {**one.body["metadata"], "ownerReferences": [{"kind": "Kafka", "name": cluster}]}
-        one = replace(one, body={**one.body, "metadata": metadata})
-    return _Nodes(one, server), entry | ({"owner": f"{one.kind}/{','.join(one.names)}"} if "owner" in entry else {})
+def _controller_addresses(properties: Mapping[str, str]) -> frozenset[str]:
+    """Return the controllers' addresses, or none if they are local or templated and so identify no cluster."""
+    voters = properties.get("controller.quorum.voters") or properties.get("controller.quorum.bootstrap.servers", "")
+    if re.search(r"localhost|127\.0\.0\.1|\$", voters):
+        return frozenset()
+    return frozenset(voters.split(",")) - {""}
 
 
-def _found(group: Sequence[_Nodes]) -> Found:
-    brokers, entry = _as_one([nodes for nodes in group if nodes.is_a("broker")])
-    one, (listener, port) = brokers.workload, brokers.listener()
-    login, unseen = brokers.login(listener)
-    entry |= ({"port": port} if port != _PORT else {}) | one.reached(port) | login | one.volume(brokers.server)
-    what, covers = f"a Kafka of {one.size} brokers" if one.size > 1 else "a Kafka of one broker", [one]
+def _merge_pools(pools: Sequence[_NodePool]) -> tuple[_NodePool, dict[str, Any]]:
+    """Merge several node pools into one, and return it with the profile keys that select its pods."""
+    server = pools[0].server
+    workload = replace(pools[0].workload, others=[pool.workload for pool in pools[1:]])
+    entry = workload.entry(server)
+    if cluster := workload.labels.get(
+        _STRIMZI_CLUSTER_LABEL
+    ):  # fixes for a StrimziPodSet are made in its Kafka resource
+        metadata = {**workload.body["metadata"], "ownerReferences": [{"kind": "Kafka", "name": cluster}]}
+        workload = replace(workload, body={**workload.body, "metadata": metadata})
+    if "owner" in entry:
+        entry["owner"] = f"{workload.kind}/{','.join(workload.names)}"
+    return _NodePool(workload, server), entry
+
+
+def _describe_cluster(pools: Sequence[_NodePool]) -> Found:
+    """Build the description, proposed profile entry and findings of the Kafka cluster that these pools form."""
+    brokers, entry = _merge_pools([pool for pool in pools if pool.has_role("broker")])
+    workload = brokers.workload
+    listener, port = brokers.client_listener()
+    login, undetermined = brokers.login_keys(listener)
+    if port != _PORT:
+        entry["port"] = port
+    entry |= workload.reached(port) | login | workload.volume(brokers.server)
+    description = f"a Kafka of {workload.size} brokers" if workload.size > 1 else "a Kafka of one broker"
+    covers = [workload]
     risks = [
-        *one.risks(brokers.server, rules.AT_RISK),
-        *rules.detect_weak_defaults_in_manifests(brokers.told, one.size),
+        *workload.risks(brokers.server, rules.AT_RISK),
+        *rules.detect_weak_defaults_in_manifests(brokers.properties, workload.size),
     ]
-    if apart := [nodes for nodes in group if not nodes.is_a("broker")]:
-        controllers, entry["controllers"] = _as_one(apart)
-        its = controllers.workload
-        what += f" and {its.size} controller{'s' * (its.size > 1)}"
-        covers.append(its)
-        for finding in its.risks(controllers.server, replace(rules.AT_RISK, spare=())):
-            risks.append(finding.with_text(f"the controllers: {finding.text}").of(its.name))
-    if one.size > 1:
-        risks += rules.detect_small_quorum(sum(nodes.workload.size for nodes in group if nodes.is_a("controller")))
-    unseen.append("the replicas and settings of its topics: `holdfast profile check` asks the brokers")
-    comments = {"service": "add `topics: [...]` for those that matter, and `acks` unless the producers use `all`"}
-    changes = {general.NO_VOLUME: rules.move_to_new_node_pool} if _STRIMZI in one.labels else {}
-    name = one.labels.get(_STRIMZI, one.name)
-    data = Data(one.has_lasting_volume(brokers.server), brokers.server["name"], suffix="", save="", restore="")
-    found = Found("kafka", name, what, entry, risks, unseen, comments, covers, one.shut_out(port))
-    return replace(found, changes=changes, data=data)
+
+    controller_pools = [pool for pool in pools if not pool.has_role("broker")]
+    if controller_pools:
+        controller_pool, entry["controllers"] = _merge_pools(controller_pools)
+        controllers = controller_pool.workload
+        noun = "controllers" if controllers.size > 1 else "controller"
+        description += f" and {controllers.size} {noun}"
+        covers.append(controllers)
+        for finding in controllers.risks(controller_pool.server, replace(rules.AT_RISK, spare=())):
+            risks.append(finding.with_text(f"the controllers: {finding.text}").of(controllers.name))
+    if workload.size > 1:
+        risks += rules.detect_small_quorum(sum(pool.workload.size for pool in pools if pool.has_role("controller")))
+
+    undetermined.append("the replicas and settings of its topics: `holdfast profile check` reads them from the brokers")
+    comments = {"service": "add `topics: [...]` to check only some, and `acks` unless the producers use `all`"}
+    changes = {general.NO_VOLUME: rules.move_to_new_node_pool} if _STRIMZI_CLUSTER_LABEL in workload.labels else {}
+    name = workload.labels.get(_STRIMZI_CLUSTER_LABEL, workload.name)
+    data = Data(workload.has_lasting_volume(brokers.server), brokers.server["name"], suffix="", save="", restore="")
+    component = Found("kafka", name, description, entry, risks, undetermined, comments, covers, workload.shut_out(port))
+    return replace(component, changes=changes, data=data)

@@ -1,4 +1,4 @@
-"""Kafka as a kind of store."""
+"""Registers Kafka as a store technology."""
 
 from __future__ import annotations
 

@@ -13,187 +13,228 @@ from kafka.record import MemoryRecordsBuilder
 from holdfast.plugin.probe import Consumed, LedgerProbe, Result
 from holdfast.stores.kafka.queries import TROUBLE, Line, Refused, checked, coordinator, describe, fetch, said
 
-_FIND_S, _CONNECT_S, _ANSWER_S = 1.5, 1.5, 3.0
-_ROUND_S = _FIND_S + _CONNECT_S + _ANSWER_S
-_MOST_DELIVERED = 1000  # in one attempt
+_FIND_LEADER_TIMEOUT_S = 1.5
+_CONNECT_TIMEOUT_S = 1.5
+_RESPONSE_TIMEOUT_S = 3.0
+_ROUND_TRIP_TIMEOUT_S = _FIND_LEADER_TIMEOUT_S + _CONNECT_TIMEOUT_S + _RESPONSE_TIMEOUT_S
+_MAX_RECORDS_PER_POLL = 1000
 # Any other error may come after the leader has appended the record, also NOT_LEADER_OR_FOLLOWER.
-_NOT_APPENDED = ("NOT_ENOUGH_REPLICAS", "TOPIC_AUTHORIZATION_FAILED")
+_ERRORS_BEFORE_APPEND = ("NOT_ENOUGH_REPLICAS", "TOPIC_AUTHORIZATION_FAILED")
 
 
 class Leader(NamedTuple):
-    """The leader of the partition, as one broker has told it."""
+    """The leader of the test partition, according to one broker."""
 
     epoch: int
     host: str
     port: int
 
 
-class _Client(LedgerProbe):
-    """Keeps its connection to the leader until a request fails, and then asks every broker that it has heard of."""
+class _PartitionProbe(LedgerProbe):
+    """The base of the producer and the consumer.
+
+    It stays connected to the partition's leader until a request fails, and then asks all known brokers for the leader.
+    """
 
     def __init__(self, spec: Mapping[str, Any], within: float) -> None:
         super().__init__(spec, within)
-        self._login, self._topic, self._key = spec["login"], spec["topic"], spec["key"]
+        self._login = spec["login"]
+        self._topic = spec["topic"]
+        self._key = spec["key"]
         self._suffixes: Mapping[str, str] = spec["suffixes"]  # what an advertised name needs outside its namespace
-        self._only: str = spec.get("only", "")  # the address of the one broker that it talks to
+        self._fixed_broker_ip: str = spec.get("only", "")  # if set, no other broker is contacted
         self._port: int = spec["port"]
-        self._lines: dict[tuple[str, int], Line] = {}
-        self._turn = asyncio.Lock()
+        self._connections: dict[tuple[str, int], Line] = {}
+        self._request_lock = asyncio.Lock()
         self._leader: Leader | None = None
-        self._failed_in = -1  # the epoch of the leader that has failed last
-        for host, port in [(self._only, self._port)] if self._only else spec["brokers"]:
-            self._line(host, port)
+        self._last_failed_epoch = -1
+        bootstrap_addresses = [(self._fixed_broker_ip, self._port)] if self._fixed_broker_ip else spec["brokers"]
+        for host, port in bootstrap_addresses:
+            self._connection_to(host, port)
 
     def close(self) -> None:
-        for line in self._lines.values():
-            line.close()
+        for connection in self._connections.values():
+            connection.close()
 
-    def _line(self, host: str, port: int) -> Line:
-        if (host, port) not in self._lines:
-            self._lines[host, port] = Line(self._login, host + self._suffixes.get(host, ""), port)
-        return self._lines[host, port]
+    def _connection_to(self, host: str, port: int) -> Line:
+        """Return the cached connection to a broker. For a new broker, add one without opening it."""
+        if (host, port) not in self._connections:
+            self._connections[host, port] = Line(self._login, host + self._suffixes.get(host, ""), port)
+        return self._connections[host, port]
 
-    async def _to_leader(self) -> tuple[Line, Leader]:
-        leader = self._leader = self._leader or await self._find()
-        line = self._line(leader.host, leader.port)
-        async with asyncio.timeout(_CONNECT_S):
-            await line.open()
-        return line, leader
+    async def _connect_to_leader(self) -> tuple[Line, Leader]:
+        """Return an open connection to the partition's leader, and that leader. Look it up if it is not cached."""
+        leader = self._leader = self._leader or await self._find_leader()
+        connection = self._connection_to(leader.host, leader.port)
+        async with asyncio.timeout(_CONNECT_TIMEOUT_S):
+            await connection.open()
+        return connection, leader
 
-    def _doubt(self) -> None:
-        self._failed_in, self._leader = self._leader.epoch if self._leader else self._failed_in, None
+    def _forget_leader(self) -> None:
+        """Drop the cached leader after a failed request, and remember its epoch."""
+        if self._leader:
+            self._last_failed_epoch = self._leader.epoch
+        self._leader = None
 
-    async def _find(self) -> Leader:
-        """The first newer leader that any broker names, else the newest: one that is cut off names itself."""
-        asked = [asyncio.create_task(self._named_by(line)) for line in list(self._lines.values())]
-        named, troubles = list[Leader](), list[str]()
+    async def _find_leader(self) -> Leader:
+        """Ask all known brokers for the partition's leader. Raise ConnectionError if none reports one.
+
+        Return the first leader that is newer than the last failed one, or else the newest. The first response alone is
+        not reliable, because an isolated former leader still reports itself.
+        """
+        tasks = [asyncio.create_task(self._query_leader(connection)) for connection in list(self._connections.values())]
+        old_leaders: list[Leader] = []
+        errors: list[str] = []
         try:
-            for answer in asyncio.as_completed(asked):
-                if isinstance(told := await answer, str):
-                    troubles.append(told)
-                elif told.epoch > self._failed_in:
-                    return told
+            for completed in asyncio.as_completed(tasks):
+                result = await completed
+                if isinstance(result, str):
+                    errors.append(result)
+                elif result.epoch > self._last_failed_epoch:
+                    return result
                 else:
-                    named.append(told)
+                    old_leaders.append(result)
         finally:
-            for task in asked:
+            for task in tasks:
                 task.cancel()
-            await asyncio.wait(asked)
-        if not named:
-            raise ConnectionError(f"no broker names a leader: {'; '.join(sorted(set(troubles)))}")
-        return max(named)
+            await asyncio.wait(tasks)
+        if not old_leaders:
+            raise ConnectionError(f"no broker reports a leader: {'; '.join(sorted(set(errors)))}")
+        return max(old_leaders)
 
-    async def _named_by(self, line: Line) -> Leader | str:
+    async def _query_leader(self, connection: Line) -> Leader | str:
+        """Return the partition's leader according to one broker, or an error message. Remember any new brokers."""
         try:
-            async with asyncio.timeout(_FIND_S):
-                told = await describe(line, [self._topic])
-            partition = checked(checked(told.topics[0]).partitions[0])
+            async with asyncio.timeout(_FIND_LEADER_TIMEOUT_S):
+                metadata = await describe(connection, [self._topic])
+            partition = checked(checked(metadata.topics[0]).partitions[0])
         except TROUBLE as error:
             return said(error)
-        if self._only:
-            return Leader(partition.leader_epoch, self._only, self._port)
-        for one in told.brokers:
-            self._line(one.host, one.port)
-        leaders = (one for one in told.brokers if one.node_id == partition.leader_id)
-        return next((Leader(partition.leader_epoch, one.host, one.port) for one in leaders), "it is not registered")
+        if self._fixed_broker_ip:
+            return Leader(partition.leader_epoch, self._fixed_broker_ip, self._port)
+        for broker in metadata.brokers:
+            self._connection_to(broker.host, broker.port)
+        for broker in metadata.brokers:
+            if broker.node_id == partition.leader_id:
+                return Leader(partition.leader_epoch, broker.host, broker.port)
+        return "the leader is not a registered broker"
 
 
-class Producer(_Client):
-    """One request is in flight. The attempts that begin meanwhile make up the next batch, in their order."""
+class Producer(_PartitionProbe):
+    """Produces one record per attempt. Attempts that start while a request is in flight form the next batch."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, 2 * _ROUND_S)  # the batch in flight, and its own
+        super().__init__(
+            spec, 2 * _ROUND_TRIP_TIMEOUT_S
+        )  # an attempt waits for the batch in flight, and then for its own
         self._acks = -1 if spec["acks"] == "all" else int(spec["acks"])
-        self._waiting: list[int] = []
+        self._next_batch: list[int] = []
         self._results: dict[int, Result] = {}
 
     async def attempt(self, seq: int) -> Result:
-        self._waiting.append(seq)
-        async with self._turn:
-            if seq in self._waiting:
-                self._results |= await self._send_waiting()
-            return self._results.pop(seq, None) or Result("info", "its batch was given up", key=self._key)
+        """Add the record with sequence number `seq` to the next batch, and return the result once that was sent."""
+        self._next_batch.append(seq)
+        async with self._request_lock:
+            if seq in self._next_batch:
+                self._results |= await self._send_batch()
+            return self._results.pop(seq, None) or Result("info", "the record's batch was cancelled", key=self._key)
 
-    async def _send_waiting(self) -> dict[int, Result]:
-        batch, self._waiting = self._waiting, []
+    async def _send_batch(self) -> dict[int, Result]:
+        """Send all waiting records in one request, and return their results by sequence number."""
+        batch, self._next_batch = self._next_batch, []
         try:
-            line, leader = await self._to_leader()
+            connection, leader = await self._connect_to_leader()
         except TROUBLE as error:
-            self._doubt()
+            self._forget_leader()
             return dict.fromkeys(batch, Result("fail", said(error), key=self._key))
         try:
-            async with asyncio.timeout(_ANSWER_S):
-                answer = await line.ask(self._request(batch))
-            first = None if answer is None else checked(answer.responses[0].partition_responses[0]).base_offset
+            async with asyncio.timeout(_RESPONSE_TIMEOUT_S):
+                response = await connection.ask(self._build_produce_request(batch))
+            base_offset = None
+            if response is not None:  # with acks=0 there is no response
+                base_offset = checked(response.responses[0].partition_responses[0]).base_offset
         except TROUBLE as error:
-            self._doubt()
-            refused = isinstance(error, Refused) and error.name in _NOT_APPENDED
-            told = "throttled by a quota" if isinstance(error, TimeoutError) and line.throttled_s else said(error)
-            return dict.fromkeys(batch, Result("fail" if refused else "info", told, key=self._key))
-        by: dict[str, Any] = {"answered_by": line.ip, "timeline": f"{leader.epoch:08X}", "key": self._key}
-        return {seq: Result("ok", position=None if first is None else first + n, **by) for n, seq in enumerate(batch)}
+            self._forget_leader()
+            not_appended = isinstance(error, Refused) and error.name in _ERRORS_BEFORE_APPEND
+            throttled = isinstance(error, TimeoutError) and connection.throttled_s
+            message = "throttled by a quota" if throttled else said(error)
+            return dict.fromkeys(batch, Result("fail" if not_appended else "info", message, key=self._key))
+        timeline = f"{leader.epoch:08X}"
+        results: dict[int, Result] = {}
+        for index, seq in enumerate(batch):
+            offset = None if base_offset is None else base_offset + index
+            results[seq] = Result("ok", position=offset, answered_by=connection.ip, timeline=timeline, key=self._key)
+        return results
 
-    def _request(self, batch: list[int]) -> Any:
+    def _build_produce_request(self, batch: list[int]) -> Any:
+        """Build a Produce request with one test record for each sequence number in `batch`."""
         records = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=2**30)
         for seq in batch:
             records.append(None, None, str(self.note(seq)).encode())
         records.close()
         data = [(self._topic, [(0, bytes(records.buffer()))])]
-        return ProduceRequest[8](acks=self._acks, timeout_ms=int(_ANSWER_S * 1000), topic_data=data)
+        return ProduceRequest[8](acks=self._acks, timeout_ms=int(_RESPONSE_TIMEOUT_S * 1000), topic_data=data)
 
 
-class Consumer(_Client):
-    """Reads from the start. With a `group` it commits what it has read before it reads on, as `commitSync` does."""
+class Consumer(_PartitionProbe):
+    """Consumes the test topic from the start. With a `group`, it commits before each fetch, as `commitSync` does."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, _ROUND_S + _ANSWER_S)
+        super().__init__(spec, _ROUND_TRIP_TIMEOUT_S + _RESPONSE_TIMEOUT_S)
         self._group: str = spec["group"]
         self._coordinator: Line | None = None
         self._offset = self._committed = 0
-        self._meanwhile = Result("ok")  # how the last poll ended, without its messages
+        self._last_poll_result = Result("ok")  # without its messages
 
     def intent(self, seq: int) -> Mapping[str, Any]:
+        """Return no details of a planned write for the journal, because a consumer writes nothing."""
         del seq
         return {}
 
     async def attempt(self, seq: int) -> Result:
+        """Poll once, and report the records that were delivered."""
         del seq
-        if self._turn.locked():  # a slow poll is no failure: readers are judged by their deliveries
-            return self._meanwhile
-        async with self._turn:
+        if self._request_lock.locked():  # a slow poll is not a failure: consumers are judged by their deliveries
+            return self._last_poll_result
+        async with self._request_lock:
             try:
                 records = await self._poll()
             except TROUBLE as error:
-                self._doubt()
+                self._forget_leader()
                 self._coordinator = None
                 if isinstance(error, Refused) and error.name == "OFFSET_OUT_OF_RANGE":  # the log was truncated
                     self._offset = 0
-                self._meanwhile = Result("fail", said(error))
-                return self._meanwhile
-        self._meanwhile = Result("ok")
-        self._offset = records[-1][0] + 1 if records else self._offset
-        return Result("ok", consumed=[Consumed("deliver", note, key=self._key, position=at) for at, note in records])
+                self._last_poll_result = Result("fail", said(error))
+                return self._last_poll_result
+        self._last_poll_result = Result("ok")
+        if records:
+            self._offset = records[-1][0] + 1
+        deliveries = [Consumed("deliver", note, key=self._key, position=offset) for offset, note in records]
+        return Result("ok", consumed=deliveries)
 
     async def _poll(self) -> list[tuple[int, str]]:
-        line, _ = await self._to_leader()
+        """Commit the offset if needed, and fetch the next records as (offset, value) pairs."""
+        connection, _ = await self._connect_to_leader()
         if self._group and self._committed != self._offset:
-            async with asyncio.timeout(_ANSWER_S):
-                await self._commit(line)
-        async with asyncio.timeout(_ANSWER_S):
-            return (await fetch(line, self._topic, self._offset))[:_MOST_DELIVERED]
+            async with asyncio.timeout(_RESPONSE_TIMEOUT_S):
+                await self._commit(connection)
+        async with asyncio.timeout(_RESPONSE_TIMEOUT_S):
+            return (await fetch(connection, self._topic, self._offset))[:_MAX_RECORDS_PER_POLL]
 
     async def _commit(self, leader: Line) -> None:
+        """Commit the current offset to the group's coordinator, which is looked up through `leader`."""
         if not self._coordinator:
-            found = await coordinator(leader, self._group)
-            self._coordinator = self._line(found.host, found.port)
+            broker = await coordinator(leader, self._group)
+            self._coordinator = self._connection_to(broker.host, broker.port)
         offsets = [(self._topic, [(0, self._offset, -1, "")])]
-        answer = await self._coordinator.ask(OffsetCommitRequest[7](group_id=self._group, topics=offsets))
-        checked(answer.topics[0].partitions[0])
+        response = await self._coordinator.ask(OffsetCommitRequest[7](group_id=self._group, topics=offsets))
+        checked(response.topics[0].partitions[0])
         self._committed = self._offset
 
 
-def _probe(spec: Mapping[str, Any]) -> LedgerProbe:
+def _create_probe(spec: Mapping[str, Any]) -> LedgerProbe:
+    """Return a consumer if the spec has the key `group`, or else a producer."""
     return Consumer(spec) if "group" in spec else Producer(spec)
 
 
-PROBE = _probe
+PROBE = _create_probe

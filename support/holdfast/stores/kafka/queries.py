@@ -1,7 +1,7 @@
-"""Questions to Kafka's brokers, asked in the observer's pod.
+"""Queries to Kafka's brokers, which run in the observer's pod.
 
-kafka-python encodes the requests and signs in, and asyncio carries them. Its producer and consumer are not used: they
-do not tell which broker has confirmed a record or whether it was sent, and they ask for topics to be created.
+kafka-python encodes the requests and implements SASL, and asyncio does the I/O. Its producer and consumer are not used:
+they do not report which broker confirmed a record or whether it was sent, and they auto-create topics.
 """
 
 from __future__ import annotations
@@ -23,17 +23,19 @@ from kafka.record import MemoryRecords
 from holdfast.plugin.probe import tls_context, words_of
 
 Json = Mapping[str, Any]
-_OFFSETS, _TRANSACTIONS = "__consumer_offsets", "__transaction_state"
-_TOPIC, _BROKER = 2, 4  # types of resource
-_OPERATIONS = {3: "Read", 4: "Write", 6: "Delete"}
-_REPLICA_ITSELF = -2  # as a replica's id: the end of the log, which may lie beyond the high watermark
-_CANDIDATES = 60  # names for a group, of which one almost surely has the wanted coordinator
-_OF_SESSION = 0.85  # as the Java client
+_OFFSETS_TOPIC = "__consumer_offsets"
+_TRANSACTIONS_TOPIC = "__transaction_state"
+_TOPIC_RESOURCE = 2
+_BROKER_RESOURCE = 4
+_REQUIRED_ACL_OPERATIONS = {3: "Read", 4: "Write", 6: "Delete"}
+_DEBUGGING_REPLICA_ID = -2  # makes ListOffsets return the end of the log, which may lie beyond the high watermark
+_GROUP_NAMES_TO_TRY = 60  # enough that one almost surely hashes to the wanted coordinator
+_SESSION_RENEWAL_FRACTION = 0.85  # as in the Java client
 _FETCH_BYTES = 2**19
 
 
 class Refused(Exception):
-    """A broker has answered with an error, which `name` gives as the protocol does."""
+    """A broker returned an error code. `name` is its name in the protocol, such as NOT_ENOUGH_REPLICAS."""
 
     def __init__(self, code: int, text: str | None = "") -> None:
         self.name = str(errors.for_code(code).message)
@@ -43,35 +45,37 @@ class Refused(Exception):
 TROUBLE = (OSError, Refused)  # TimeoutError and SSLError are OSErrors
 
 
-def checked(answer: Any) -> Any:
-    """The same answer. Raises Refused if it has an error code."""
-    if answer.error_code:
-        raise Refused(answer.error_code, getattr(answer, "error_message", ""))
-    return answer
+def checked(response: Any) -> Any:
+    """Return a broker's response unchanged, or raise `Refused` if it has an error code."""
+    if response.error_code:
+        raise Refused(response.error_code, getattr(response, "error_message", ""))
+    return response
 
 
 def said(error: Exception) -> str:
-    """A failure in words."""
+    """Return a short message for a network error or a broker's error."""
     return words_of(error) if isinstance(error, OSError) else str(error)
 
 
 class Line:
-    """A connection to one broker, for one request at a time. It is made when needed, and dropped at any failure.
+    """A connection to one broker, for one request at a time. It opens on demand, and closes after any failure.
 
-    The versions of the requests are those that every Kafka from 3.3 on speaks.
+    It uses request versions that every Kafka from 3.3 on supports.
     """
 
     def __init__(self, login: Json, host: str, port: int) -> None:
-        self._login, self._host, self._port = login, host, port
+        self._login = login
+        self._host = host
+        self._port = port
         self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter, Any] | None = None
         self._renew_at = math.inf  # before the broker ends the SASL session
         self.ip = ""
-        self.throttled_s = 0.0  # for which the broker has said, at the last write, that it ignores this client
+        self.throttled_s = 0.0  # the throttle time in the last Produce response
 
     async def open(self) -> None:
-        """Connects and signs in, unless the connection still stands."""
-        stands = self._streams and not (self._streams[0].at_eof() or self._streams[1].is_closing())
-        if stands and time.monotonic() < self._renew_at:
+        """Connect and authenticate, unless the connection is still open and its SASL session is valid."""
+        is_open = self._streams and not (self._streams[0].at_eof() or self._streams[1].is_closing())
+        if is_open and time.monotonic() < self._renew_at:
             return
         self.close()
         tls = None if self._login["tls"] is None else tls_context(self._login["tls"])
@@ -79,13 +83,13 @@ class Line:
         self._streams = (reader, writer, KafkaProtocol(client_id="holdfast"))
         self.ip = (writer.get_extra_info("peername") or [""])[0]
         if self._login["user"]:
-            with self._dropped_at_failure():
-                await self._sign_in()
+            with self._close_on_error():
+                await self._authenticate()
 
     async def ask(self, request: Any) -> Any:
-        """The response; None where the request has none."""
+        """Send a request, connecting first if needed. Return the response, or None if the request expects none."""
         await self.open()
-        with self._dropped_at_failure():
+        with self._close_on_error():
             return await self._exchange(request)
 
     def close(self) -> None:
@@ -94,26 +98,35 @@ class Line:
         self._streams = None
 
     @contextlib.contextmanager
-    def _dropped_at_failure(self) -> Iterator[None]:
+    def _close_on_error(self) -> Iterator[None]:
+        """Close the connection if the block raises or is cancelled."""
         try:
             yield
-        except BaseException:  # also a timeout: the late response would be taken for the next one
+        except BaseException:  # after a timeout, the late response would be mistaken for the next one
             self.close()
             raise
 
-    async def _sign_in(self) -> None:
+    async def _authenticate(self) -> None:
+        """Log in with SASL. Raise `Refused` if the broker rejects the mechanism or the credentials."""
         name, user, password = (self._login[key] for key in ("mechanism", "user", "password"))
-        offer = await self._exchange(sasl.SaslHandshakeRequest[1](mechanism=name))
-        if offer.error_code:
-            raise Refused(offer.error_code, f"it offers {', '.join(offer.mechanisms) or 'no SASL'}")
-        user = user if name == "PLAIN" else user.replace("=", "=3D").replace(",", "=2C")  # RFC 5802
-        talk = get_sasl_mechanism(name)(sasl_mechanism=name, sasl_plain_username=user, sasl_plain_password=password)
-        while not talk.is_done():
-            step = await self._exchange(sasl.SaslAuthenticateRequest[1](auth_bytes=talk.auth_bytes()))
-            talk.receive(bytes(checked(step).auth_bytes))
-            self._renew_at = time.monotonic() + _OF_SESSION * (step.session_lifetime_ms or math.inf) / 1000
+        handshake = await self._exchange(sasl.SaslHandshakeRequest[1](mechanism=name))
+        if handshake.error_code:
+            offered = ", ".join(handshake.mechanisms) or "no SASL"
+            raise Refused(handshake.error_code, f"the broker offers {offered}")
+        if name != "PLAIN":
+            user = user.replace("=", "=3D").replace(",", "=2C")  # RFC 5802
+        mechanism = get_sasl_mechanism(name)(
+            sasl_mechanism=name, sasl_plain_username=user, sasl_plain_password=password
+        )
+        while not mechanism.is_done():
+            step = await self._exchange(sasl.SaslAuthenticateRequest[1](auth_bytes=mechanism.auth_bytes()))
+            mechanism.receive(bytes(checked(step).auth_bytes))
+            self._renew_at = (
+                time.monotonic() + _SESSION_RENEWAL_FRACTION * (step.session_lifetime_ms or math.inf) / 1000
+            )
 
     async def _exchange(self, request: Any) -> Any:
+        """Send a request on the open connection. Return the response, or None if the request expects none."""
         if not self._streams:
             raise ConnectionError("the connection was closed")
         reader, writer, protocol = self._streams
@@ -129,202 +142,240 @@ class Line:
                         self.throttled_s = response.throttle_time_ms / 1000
                     return response
             except errors.KafkaError as error:
-                raise ConnectionError("the connection has ended with an answer in another protocol") from error
+                raise ConnectionError("the connection ended with a response that is not in Kafka's protocol") from error
         return None
 
 
-async def describe(line: Line, topics: Sequence[str] | None, *, rights: bool = False) -> Any:
-    """The broker's metadata of these topics, or of all. No topic is created by asking."""
-    named = None if topics is None else [(name,) for name in topics]
-    return await line.ask(
+async def describe(connection: Line, topics: Sequence[str] | None, *, with_permissions: bool = False) -> Any:
+    """Fetch the broker's metadata for `topics`, or for all if that is None, without auto-creating any."""
+    requested = None if topics is None else [(name,) for name in topics]
+    return await connection.ask(
         metadata.MetadataRequest[9](
-            topics=named, allow_auto_topic_creation=False, include_topic_authorized_operations=rights
+            topics=requested, allow_auto_topic_creation=False, include_topic_authorized_operations=with_permissions
         )
     )
 
 
-async def fetch(line: Line, topic: str, offset: int) -> list[tuple[int, str]]:
-    """The offsets and values from there on, as many as one response has. In this version only the leader answers."""
+async def fetch(connection: Line, topic: str, offset: int) -> list[tuple[int, str]]:
+    """Fetch one response's worth of (offset, value) pairs from partition 0, starting at `offset`.
+
+    Only the leader serves this version of the request.
+    """
     wanted = consumer.FetchRequest.FetchTopic.FetchPartition(
         partition=0, fetch_offset=offset, partition_max_bytes=_FETCH_BYTES
     )
-    answer = await line.ask(consumer.FetchRequest[10](max_wait_ms=0, min_bytes=0, topics=[(topic, [wanted])]))
-    records = MemoryRecords(bytes(checked(checked(answer).responses[0].partitions[0]).records or b""))
-    found = ((one.offset, one.value or b"") for batch in records for one in batch)
-    return [(at, value.decode(errors="replace")) for at, value in found if at >= offset]
+    response = await connection.ask(consumer.FetchRequest[10](max_wait_ms=0, min_bytes=0, topics=[(topic, [wanted])]))
+    partition = checked(checked(response).responses[0].partitions[0])
+    records: list[tuple[int, str]] = []
+    for batch in MemoryRecords(bytes(partition.records or b"")):
+        for record in batch:
+            if record.offset >= offset:
+                records.append((record.offset, (record.value or b"").decode(errors="replace")))
+    return records
 
 
-async def coordinator(line: Line, group: str) -> Any:
-    """The broker that keeps a group's offsets. Kafka creates its offsets topic for this question, if there is none."""
-    return checked(await line.ask(metadata.FindCoordinatorRequest[2](key=group, key_type=0)))
+async def coordinator(connection: Line, group: str) -> Any:
+    """Look up a consumer group's coordinator. This makes Kafka create its offsets topic if there is none."""
+    return checked(await connection.ask(metadata.FindCoordinatorRequest[2](key=group, key_type=0)))
 
 
 @contextlib.asynccontextmanager
-async def _line(question: Json, host: str, within: float) -> AsyncIterator[Line]:
-    with contextlib.closing(Line(question["login"], host, question["port"])) as line:
+async def _temporary_connection(arguments: Json, host: str, within: float) -> AsyncIterator[Line]:
+    """Provide a connection to `host` for a block that may take `within` seconds, and close it afterwards."""
+    with contextlib.closing(Line(arguments["login"], host, arguments["port"])) as connection:
         async with asyncio.timeout(within):
-            yield line
+            yield connection
 
 
-def _of_each(ask: Callable[[Line, Json], Awaitable[Json]]) -> Callable[[Json, float], Awaitable[Json]]:
-    """A query that asks all `hosts` at once, and gives the answer or the `trouble` of each."""
+def _on_all_hosts(broker_query: Callable[[Line, Json], Awaitable[Json]]) -> Callable[[Json, float], Awaitable[Json]]:
+    """Turn a query for one broker into one that runs on all `hosts` concurrently.
 
-    async def one(question: Json, host: str, within: float) -> Json:
+    Its result lists the responses under "each". The response of a host that failed has the error under "trouble".
+    """
+
+    async def query_host(arguments: Json, host: str, within: float) -> Json:
         try:
-            async with _line(question, host, within) as line:
-                return await ask(line, question)
+            async with _temporary_connection(arguments, host, within) as connection:
+                return await broker_query(connection, arguments)
         except TROUBLE as error:
             return {"trouble": said(error), "refusal": error.name if isinstance(error, Refused) else ""}
 
-    async def query(question: Json, within: float) -> Json:
-        return {"each": await asyncio.gather(*(one(question, host, within) for host in question["hosts"]))}
+    async def query_all_hosts(arguments: Json, within: float) -> Json:
+        return {"each": await asyncio.gather(*(query_host(arguments, host, within) for host in arguments["hosts"]))}
 
-    return query
+    return query_all_hosts
 
 
-def _partitions(topic: Any) -> list[Json]:
+def _summarize_partitions(topic: Any) -> list[Json]:
+    """Return the leader, epoch, replicas and in-sync replicas of each partition in a topic's metadata."""
     return [
-        {"leader": one.leader_id, "epoch": one.leader_epoch, "replicas": one.replica_nodes, "isr": one.isr_nodes}
-        for one in sorted(topic.partitions, key=lambda one: one.partition_index)
+        {
+            "leader": partition.leader_id,
+            "epoch": partition.leader_epoch,
+            "replicas": partition.replica_nodes,
+            "isr": partition.isr_nodes,
+        }
+        for partition in sorted(topic.partitions, key=lambda partition: partition.partition_index)
     ]
 
 
-def _errors(topics: Sequence[Any]) -> dict[str, str]:
-    return {one.name: Refused(one.error_code).name for one in topics if one.error_code}
+def _errors_by_topic(topics: Sequence[Any]) -> dict[str, str]:
+    """Map the name of each topic whose metadata has an error to the name of that error."""
+    return {topic.name: Refused(topic.error_code).name for topic in topics if topic.error_code}
 
 
-async def _look(line: Line, question: Json) -> Json:
-    """What one broker knows of the brokers, and of `topics`."""
-    told = await describe(line, question["topics"])
+async def _fetch_metadata(connection: Line, arguments: Json) -> Json:
+    """Return one broker's view of the cluster: all brokers, and the partitions or error of each of `topics`."""
+    response = await describe(connection, arguments["topics"])
     return {
-        "brokers": [(one.node_id, one.host, one.port) for one in told.brokers],
-        "topics": {one.name: _partitions(one) for one in told.topics if one.partitions},
-        "errors": _errors(told.topics),
+        "brokers": [(broker.node_id, broker.host, broker.port) for broker in response.brokers],
+        "topics": {topic.name: _summarize_partitions(topic) for topic in response.topics if topic.partitions},
+        "errors": _errors_by_topic(response.topics),
     }
 
 
-async def _settings(line: Line, question: Json) -> Json:
-    """Of `topics`, of Kafka's own topics, of the broker `node` and of the controllers, as far as the account sees."""
-    resources = [(_TOPIC, name, question["topic_keys"]) for name in question["topics"]]
-    resources.append((_BROKER, str(question["node"]), question["broker_keys"]))
-    results = (await line.ask(admin.DescribeConfigsRequest[2](resources=resources))).results
-    seen = {
-        (one.resource_type, one.resource_name): {config.name: config.value for config in one.configs}
-        for one in results
-        if not one.error_code
-    }
-    internal = (await describe(line, [_OFFSETS, _TRANSACTIONS])).topics
-    quorum = await line.ask(admin.DescribeQuorumRequest[0](topics=[("__cluster_metadata", [(0,)])]))
-    led = [one for topic in quorum.topics for one in topic.partitions if not one.error_code]
+async def _fetch_settings(connection: Line, arguments: Json) -> Json:
+    """Return the configuration of `topics` and of the broker `node`, the internal topics, and the controller quorum.
+
+    Anything that the account may not read is left out.
+    """
+    resources = [(_TOPIC_RESOURCE, name, arguments["topic_keys"]) for name in arguments["topics"]]
+    resources.append((_BROKER_RESOURCE, str(arguments["node"]), arguments["broker_keys"]))
+    results = (await connection.ask(admin.DescribeConfigsRequest[2](resources=resources))).results
+    configs: dict[tuple[int, str], Json] = {}
+    for result in results:
+        if not result.error_code:
+            configs[result.resource_type, result.resource_name] = {item.name: item.value for item in result.configs}
+    internal = (await describe(connection, [_OFFSETS_TOPIC, _TRANSACTIONS_TOPIC])).topics
+    quorum = await connection.ask(admin.DescribeQuorumRequest[0](topics=[("__cluster_metadata", [(0,)])]))
+    quorum_partitions: list[Any] = []
+    for quorum_topic in quorum.topics:
+        quorum_partitions.extend(partition for partition in quorum_topic.partitions if not partition.error_code)
+    voters: list[int] = []
+    for partition in quorum_partitions:
+        voters.extend(voter.replica_id for voter in partition.current_voters)
     return {
-        "topics": {name: found for (kind, name), found in seen.items() if kind == _TOPIC},
-        "broker": seen.get((_BROKER, str(question["node"])), {}),
-        "internal": {one.name: _partitions(one) for one in internal if one.partitions},
-        "hidden": [name for name, error in _errors(internal).items() if "AUTHORIZATION" in error],
-        "controller": led[0].leader_id if led else None,
-        "voters": [voter.replica_id for one in led for voter in one.current_voters],
+        "topics": {name: config for (kind, name), config in configs.items() if kind == _TOPIC_RESOURCE},
+        "broker": configs.get((_BROKER_RESOURCE, str(arguments["node"])), {}),
+        "internal": {topic.name: _summarize_partitions(topic) for topic in internal if topic.partitions},
+        "hidden": [name for name, error in _errors_by_topic(internal).items() if "AUTHORIZATION" in error],
+        "controller": quorum_partitions[0].leader_id if quorum_partitions else None,
+        "voters": voters,
     }
 
 
-async def _create(line: Line, question: Json) -> Json:
-    """Makes `topic` with one partition, unless it could not be used and removed. With `rehearse`, nothing is made."""
-    name, milliseconds = question["topic"], question["milliseconds"]
-    (told,) = (await describe(line, [name], rights=True)).topics
-    if told.partitions:
+async def _create_topic(connection: Line, arguments: Json) -> Json:
+    """Create `topic` with one partition, or only validate the request if `rehearse` is set.
+
+    Raise `Refused` if the topic exists, or if the account could not write, read and delete it.
+    """
+    name, milliseconds = arguments["topic"], arguments["milliseconds"]
+    (topic_metadata,) = (await describe(connection, [name], with_permissions=True)).topics
+    if topic_metadata.partitions:
         raise Refused(errors.TopicAlreadyExistsError.errno)
-    allowed = told.authorized_operations or ()
-    if lacking := [word for code, word in _OPERATIONS.items() if code not in allowed]:
-        raise Refused(errors.TopicAuthorizationFailedError.errno, f"the account lacks {', '.join(lacking)}")
-    await _delete(line, [name], milliseconds)  # of a topic that is not there: only the controller knows if it deletes
-    topic = (name, -1, -1, [(0, question["replicas"])], list(question["configs"].items()))
-    request = admin.CreateTopicsRequest[5](topics=[topic], timeout_ms=milliseconds, validate_only=question["rehearse"])
-    checked((await line.ask(request)).topics[0])
+    allowed = topic_metadata.authorized_operations or ()
+    if missing := [operation for code, operation in _REQUIRED_ACL_OPERATIONS.items() if code not in allowed]:
+        raise Refused(errors.TopicAuthorizationFailedError.errno, f"the account lacks {', '.join(missing)}")
+    # Only the controller knows whether deletion is enabled, so try it while the topic does not exist yet.
+    await _delete_topics(connection, [name], milliseconds)
+    topic = (name, -1, -1, [(0, arguments["replicas"])], list(arguments["configs"].items()))
+    request = admin.CreateTopicsRequest[5](topics=[topic], timeout_ms=milliseconds, validate_only=arguments["rehearse"])
+    checked((await connection.ask(request)).topics[0])
     return {}
 
 
-async def _delete(line: Line, names: Sequence[str], milliseconds: int) -> None:
-    answer = await line.ask(admin.DeleteTopicsRequest[5](topic_names=list(names), timeout_ms=milliseconds))
-    for one in answer.responses:
-        if one.error_code != errors.UnknownTopicOrPartitionError.errno:
-            checked(one)
+async def _delete_topics(connection: Line, names: Sequence[str], timeout_ms: int) -> None:
+    """Delete these topics, ignoring any that do not exist."""
+    response = await connection.ask(admin.DeleteTopicsRequest[5](topic_names=list(names), timeout_ms=timeout_ms))
+    for result in response.responses:
+        if result.error_code != errors.UnknownTopicOrPartitionError.errno:
+            checked(result)
 
 
-async def _groups(line: Line) -> list[str]:
-    return [one.group_id for one in checked(await line.ask(admin.ListGroupsRequest[2]())).groups]
+async def _list_consumer_groups(connection: Line) -> list[str]:
+    return [group.group_id for group in checked(await connection.ask(admin.ListGroupsRequest[2]())).groups]
 
 
-async def _remove_topics(line: Line, question: Json) -> Json:
+async def _remove_topics(connection: Line, arguments: Json) -> Json:
     """Delete `topics`. The caller has proved that they are holdfast's."""
-    names = question["topics"]
+    names = arguments["topics"]
     if names:
-        await _delete(line, names, question["milliseconds"])
+        await _delete_topics(connection, names, arguments["milliseconds"])
     return {"removed": names}
 
 
-async def _remove_groups(line: Line, question: Json) -> Json:
-    """Those of this broker that match `pattern`. One that stays loses its offsets with the topic, and expires."""
-    names = [name for name in await _groups(line) if re.fullmatch(question["pattern"], name)]
-    results = (await line.ask(admin.DeleteGroupsRequest[1](groups_names=names))).results if names else []
-    return {"removed": [one.group_id for one in results if not one.error_code]}
+async def _remove_groups(connection: Line, arguments: Json) -> Json:
+    """Delete this broker's consumer groups that match `pattern`, and return their names under "removed".
+
+    A group that cannot be deleted loses its offsets along with the topic, and then expires.
+    """
+    names = [name for name in await _list_consumer_groups(connection) if re.fullmatch(arguments["pattern"], name)]
+    results = (await connection.ask(admin.DeleteGroupsRequest[1](groups_names=names))).results if names else []
+    return {"removed": [result.group_id for result in results if not result.error_code]}
 
 
-async def _has_groups(line: Line, _: Json) -> Json:
-    return {"any": bool(await _groups(line))}
+async def _has_groups(connection: Line, _: Json) -> Json:
+    """Return, under "any", whether this broker coordinates any consumer group that the account can see."""
+    return {"any": bool(await _list_consumer_groups(connection))}
 
 
-async def _group(line: Line, question: Json) -> Json:
-    """A name that begins with `topic`, of a group that the broker `node` coordinates if it coordinates any.
+async def _choose_group_name(connection: Line, arguments: Json) -> Json:
+    """Choose a consumer group name that starts with `topic` and, if possible, is coordinated by the broker `node`.
 
-    Empty where the account may not use it.
+    Return the "group" and its "coordinator". The name is empty if the account may not use it.
     """
     try:
-        for number in range(_CANDIDATES):
-            found = await coordinator(line, group := f"{question['topic']}.{number}")
-            if found.node_id == question["node"]:
+        for number in range(_GROUP_NAMES_TO_TRY):
+            group = f"{arguments['topic']}.{number}"
+            broker = await coordinator(connection, group)
+            if broker.node_id == arguments["node"]:
                 break
-        nothing = consumer.OffsetCommitRequest[7](group_id=group, topics=[(f"{group}.absent", [(0, 0, -1, "")])])
-        checked((await line.ask(nothing)).topics[0].partitions[0])  # the right to Read is checked before the topic
-    except Refused as refusal:
-        if refusal.name not in ("GROUP_AUTHORIZATION_FAILED", "UNKNOWN_TOPIC_OR_PARTITION"):
+        # Kafka checks the group's ACL before the topic, so a commit for an absent topic tests it and stores nothing.
+        trial_commit = consumer.OffsetCommitRequest[7](group_id=group, topics=[(f"{group}.absent", [(0, 0, -1, "")])])
+        checked((await connection.ask(trial_commit)).topics[0].partitions[0])
+    except Refused as error:
+        if error.name not in ("GROUP_AUTHORIZATION_FAILED", "UNKNOWN_TOPIC_OR_PARTITION"):
             raise
-        if refusal.name.startswith("GROUP"):
+        if error.name.startswith("GROUP"):
             return {"group": ""}
-    return {"group": group, "coordinator": found.node_id}
+    return {"group": group, "coordinator": broker.node_id}
 
 
-async def _read(line: Line, question: Json) -> Json:
-    """The records of `topic` from `offset` on, as many as one response has, and the `end` of the leader's log."""
-    wanted = [(question["topic"], [(0, -1, consumer.OffsetSpec.LATEST)])]
-    ends = await line.ask(consumer.ListOffsetsRequest[5](replica_id=_REPLICA_ITSELF, isolation_level=0, topics=wanted))
+async def _read_records(connection: Line, arguments: Json) -> Json:
+    """Return one batch of "records" of `topic` from `offset` on, and the "end" offset of the leader's log."""
+    wanted = [(arguments["topic"], [(0, -1, consumer.OffsetSpec.LATEST)])]
+    ends = await connection.ask(
+        consumer.ListOffsetsRequest[5](replica_id=_DEBUGGING_REPLICA_ID, isolation_level=0, topics=wanted)
+    )
     end = checked(ends.topics[0].partitions[0]).offset
-    return {"end": end, "records": await fetch(line, question["topic"], question["offset"])}
+    return {"end": end, "records": await fetch(connection, arguments["topic"], arguments["offset"])}
 
 
-async def _first_value(line: Line, question: Json) -> Json:
+async def _read_first_value(connection: Line, arguments: Json) -> Json:
     """Return the `value` of the oldest record of `topic`: None if it has none, empty if that cannot be decoded."""
     offsets = []
     for position in (consumer.OffsetSpec.EARLIEST, consumer.OffsetSpec.LATEST):
-        wanted = [(question["topic"], [(0, -1, position)])]
-        answer = await line.ask(consumer.ListOffsetsRequest[5](replica_id=-1, isolation_level=0, topics=wanted))
-        offsets.append(checked(answer.topics[0].partitions[0]).offset)
+        wanted = [(arguments["topic"], [(0, -1, position)])]
+        response = await connection.ask(consumer.ListOffsetsRequest[5](replica_id=-1, isolation_level=0, topics=wanted))
+        offsets.append(checked(response.topics[0].partitions[0]).offset)
     start, end = offsets
     if start == end:
         return {"value": None}
     try:
-        records = await fetch(line, question["topic"], start)
+        records = await fetch(connection, arguments["topic"], start)
     except errors.UnsupportedCodecError:  # holdfast compresses nothing
         records = []
     return {"value": records[0][1] if records else ""}
 
 
 QUERIES = {
-    "first_value": _of_each(_first_value),
-    "look": _of_each(_look),
-    "settings": _of_each(_settings),
-    "create": _of_each(_create),
-    "remove_topics": _of_each(_remove_topics),
-    "remove_groups": _of_each(_remove_groups),
-    "has_groups": _of_each(_has_groups),
-    "group": _of_each(_group),
-    "read": _of_each(_read),
+    "first_value": _on_all_hosts(_read_first_value),
+    "look": _on_all_hosts(_fetch_metadata),
+    "settings": _on_all_hosts(_fetch_settings),
+    "create": _on_all_hosts(_create_topic),
+    "remove_topics": _on_all_hosts(_remove_topics),
+    "remove_groups": _on_all_hosts(_remove_groups),
+    "has_groups": _on_all_hosts(_has_groups),
+    "group": _on_all_hosts(_choose_group_name),
+    "read": _on_all_hosts(_read_records),
 }

@@ -14,16 +14,16 @@ AT_RISK = PromisesAtRisk(
     spare=("QU-102",), readiness=("QU-102",), budget=("QU-106",), machines=("QU-102",), volume=("QU-103",)
 )
 _SAFE_SIZE = 3  # brokers or controllers
-_LISTED_TOPICS = 5
+_MAX_LISTED_TOPICS = 5
 _REASSIGN = "Give each partition three replicas on three brokers, with kafka-reassign-partitions.sh"
-_WHERE = "(with Strimzi: in `spec.config` of the KafkaTopic)"
+_STRIMZI_HINT = "(with Strimzi: in `spec.config` of the KafkaTopic)"
 
 
 def _report_topics(rule: Rule, text: str, topics: Sequence[Topic], fix_config: str = "") -> Iterator[Finding]:
     """Yield one finding for all these topics, if there are any. `fix_config` is the setting that fixes a topic."""
     if not topics:
         return
-    names = [topic.name for topic in topics[:_LISTED_TOPICS]]
+    names = [topic.name for topic in topics[:_MAX_LISTED_TOPICS]]
     text += f" {', '.join(names)}"
     if len(topics) > len(names):
         text += f" and {len(topics) - len(names)} more"
@@ -49,14 +49,14 @@ ONE_REPLICA = Rule(
 UNFLUSHED = Rule(
     "kafka-unflushed",
     summary="a single broker without `flush.messages=1`",
-    fix=f"Run three brokers, or set `flush.messages=1` {_WHERE}, which is slower.",
+    fix=f"Run three brokers, or set `flush.messages=1` {_STRIMZI_HINT}, which is slower.",
     promises=("QU-101", "QU-103"),
     stops=Stops.PRIMARY,
 )
 LEADER_ALONE = Rule(
     "kafka-min-insync-replicas",
     summary="`min.insync.replicas=1`",
-    fix=f"With three replicas, set `{MIN_ISR}=2` {_WHERE}.",
+    fix=f"With three replicas, set `{MIN_ISR}=2` {_STRIMZI_HINT}.",
     promises=("QU-101", "QU-103"),
     stops=Stops.PRIMARY,
 )
@@ -70,7 +70,7 @@ WEAK_ACKS = Rule(
 UNCLEAN_ELECTION = Rule(
     "kafka-unclean-election",
     summary="`unclean.leader.election.enable=true`",
-    fix=f"Set `{UNCLEAN}=false` {_WHERE}.",
+    fix=f"Set `{UNCLEAN}=false` {_STRIMZI_HINT}.",
     promises=("QU-101", "QU-103", "QU-105"),
     stops=Stops.PRIMARY,
 )
@@ -90,9 +90,9 @@ def detect_message_loss(settings: Settings) -> Iterator[Finding]:
     yield from _report_topics(LEADER_ALONE, text, leader_only, f"{MIN_ISR}=2")
 
     if settings.acks == "0":
-        yield WEAK_ACKS.found("with acks=0 a producer waits for no broker")
+        yield WEAK_ACKS.found("with acks=0 a producer does not wait for any confirmation")
     elif settings.acks == "1" and not settings.alone:
-        yield WEAK_ACKS.found("with acks=1 a producer is answered before any other replica has the message")
+        yield WEAK_ACKS.found("with acks=1 a message is confirmed before any other replica has it")
 
     unclean = [topic for topic in settings.topics if topic.unclean and len(topic.replicas) > 1]
     text = f"a replica that is behind may take over: {UNCLEAN} is true for"
@@ -103,7 +103,7 @@ def detect_single_replicas(settings: Settings) -> Iterator[Finding]:
     """Report the topics with one replica, if there are several brokers."""
     if not settings.alone:
         topics = [topic for topic in settings.topics if len(topic.replicas) == 1]
-        yield from _report_topics(ONE_REPLICA, "the messages have no copy: there is one replica of", topics)
+        yield from _report_topics(ONE_REPLICA, "the messages are not replicated: there is only one replica of", topics)
 
 
 # --- Producers that wait while one member is down ---
@@ -111,7 +111,7 @@ def detect_single_replicas(settings: Settings) -> Iterator[Finding]:
 NO_SPARE = Rule(
     "kafka-no-spare-replica",
     summary="`min.insync.replicas` equals the replicas",
-    fix=f"{_REASSIGN}, and set `{MIN_ISR}=2` {_WHERE}.",
+    fix=f"{_REASSIGN}, and set `{MIN_ISR}=2` {_STRIMZI_HINT}.",
     promises=("QU-102", "QU-106"),
 )
 QUORUM = Rule(
@@ -126,16 +126,16 @@ def detect_blocked_producers(settings: Settings) -> Iterator[Finding]:
     """Check whether messages are accepted while one broker or controller is down."""
     if settings.acks == "all":
         topics = [topic for topic in settings.topics if not topic.spare and topic.min_isr > 1]
-        text = f"no message is accepted while one replica is away: {MIN_ISR} is the number of replicas for"
+        text = f"no message is accepted while one replica is down: {MIN_ISR} equals the number of replicas for"
         yield from _report_topics(NO_SPARE, text, topics)
     if not settings.alone:
         yield from detect_small_quorum(len(settings.voters))
 
 
 def detect_small_quorum(controllers: int) -> Iterator[Finding]:
-    """Check the number of controllers, which is 0 if it is unknown."""
+    """Report a quorum of fewer than three controllers. A count of 0 means unknown, and is not reported."""
     if 0 < controllers < _SAFE_SIZE:
-        yield QUORUM.found(f"no leader is elected while one controller is away: the quorum has only {controllers}")
+        yield QUORUM.found(f"no leader can be elected while one controller is down: the quorum has only {controllers}")
 
 
 # --- Consumers that wait while one broker is down ---
@@ -143,23 +143,23 @@ def detect_small_quorum(controllers: int) -> Iterator[Finding]:
 INTERNAL_REPLICA = Rule(
     "kafka-offsets-replicas",
     summary="the offsets or transaction topic has one replica",
-    fix=f"{_REASSIGN}. `{OFFSETS_FACTOR}=3` and `transaction.state.log.replication.factor=3` count only for a topic "
+    fix=f"{_REASSIGN}. `{OFFSETS_FACTOR}=3` and `transaction.state.log.replication.factor=3` apply only to a topic "
     "that does not exist yet.",
     promises=("QU-104",),
 )
 
 
 def detect_blocked_consumers(settings: Settings) -> Iterator[Finding]:
-    """Check the replicas of Kafka's internal topics."""
+    """Report internal topics with a single replica, which stop consumers or transactions when their broker is down."""
     if settings.alone:
         return
     for topic, replicas in settings.internal.items():
         if replicas == 1:
             affected = "consumer groups" if topic == OFFSETS else "transactions"
-            yield INTERNAL_REPLICA.found(f"{affected} stop with one broker: there is one replica of {topic}")
+            yield INTERNAL_REPLICA.found(f"{affected} stop if one broker fails: there is only one replica of {topic}")
     offsets_may_exist = OFFSETS in settings.internal or OFFSETS in settings.hidden
     if not offsets_may_exist and settings.broker.get(OFFSETS_FACTOR) == "1":
-        yield INTERNAL_REPLICA.found(f"consumer groups will stop with one broker: {OFFSETS_FACTOR} is 1")
+        yield INTERNAL_REPLICA.found(f"consumer groups will stop if one broker fails: {OFFSETS_FACTOR} is 1")
 
 
 # --- The defaults for new topics ---
@@ -197,17 +197,20 @@ _UNSAFE_DEFAULTS = {DEFAULT_FACTOR: "1", MIN_ISR: "1", UNCLEAN: "true"}
 
 
 def detect_weak_defaults(broker_config: Mapping[str, str], brokers: int) -> Iterator[Finding]:
-    """Check the defaults that are in effect, which may differ from the configuration file."""
+    """Report unsafe defaults for new topics. `broker_config` has the effective values, including dynamic ones."""
     if brokers < _SAFE_SIZE:  # then no defaults are both safe and available
         return
     unsafe = [f"{key} is {value}" for key, value in _UNSAFE_DEFAULTS.items() if broker_config.get(key) == value]
     if unsafe:
-        risk = "a topic without settings of its own can lose accepted messages with one broker"
+        risk = "a topic with the default settings can lose accepted messages if one broker fails"
         yield WEAK_DEFAULTS.found(f"{risk}: {', '.join(unsafe)}")
 
 
 def detect_weak_defaults_in_manifests(broker_config: Mapping[str, str], brokers: int) -> Iterator[Finding]:
-    """Check the defaults in the manifests. Kafka's built-in ones count only if the configuration is visible there."""
+    """Report unsafe defaults for new topics, if the manifests show the broker's configuration.
+
+    For a setting that they omit, Kafka's built-in default is assumed, and the finding is marked as a guess.
+    """
     if "listeners" not in broker_config:
         return
     was_read = DEFAULT_FACTOR in broker_config and MIN_ISR in broker_config
@@ -219,22 +222,22 @@ def detect_weak_defaults_in_manifests(broker_config: Mapping[str, str], brokers:
 
 UNSEEN = Rule(
     "kafka-not-visible",
-    summary="the account is not shown the offsets topic, the controllers or the brokers' settings",
-    fix=f"Allow the account Describe and DescribeConfigs on the cluster, and Describe on {OFFSETS}.",
+    summary="the account may not describe the offsets topic, the controllers or the brokers' settings",
+    fix=f"Grant the account Describe and DescribeConfigs on the cluster, and Describe on {OFFSETS}.",
 )
 
 
 def detect_hidden_settings(settings: Settings) -> Iterator[Finding]:
-    """Report what could not be checked."""
+    """Report the settings that could not be checked because holdfast's account may not read them."""
     hidden = []
     if OFFSETS in settings.hidden:
         hidden.append(f"the replicas of {OFFSETS}")
     if not settings.broker:
-        hidden.append("the folders in which the brokers keep their data")
+        hidden.append("the brokers' data directories")
     if not settings.voters:
         hidden.append("the number of controllers")
     if hidden:
-        yield UNSEEN.found(f"not checked, since the account is not shown them: {'; '.join(hidden)}")
+        yield UNSEEN.found(f"not checked, because the account may not read them: {'; '.join(hidden)}")
 
 
 # --- Strimzi's fix for data-not-on-volume ---

@@ -1,4 +1,4 @@
-"""What a profile says of a Kafka and its controllers."""
+"""The profile keys for a Kafka cluster and its controllers."""
 
 from __future__ import annotations
 
@@ -9,29 +9,35 @@ from pydantic import Field, field_validator, model_validator
 
 from holdfast.plugin.store import ClientTls, Credential, Server, StoreSection, switched
 
-_TOPIC = re.compile(r"(?!\.\.?$)[\w.-]{1,249}", re.ASCII)
+_TOPIC_NAME = re.compile(r"(?!\.\.?$)[\w.-]{1,249}", re.ASCII)
 
 
 class ControllersSection(Server):
-    """KRaft controllers that are no brokers. They are asked only through the brokers."""
+    """Dedicated KRaft controllers. holdfast queries them only through the brokers."""
 
-    speaks, by_pod, spread, keeps_data = "tcp", True, False, True
+    speaks = "tcp"
+    by_pod = True
+    spread = False
+    keeps_data = True
 
 
 class KafkaSection(StoreSection):
     """The brokers of a Kafka in KRaft mode, which may be its controllers, too."""
 
     recovers_from_outage = True
-    noun, by_pod, spread = "queue", True, False
-    speaks, all_promises = "tcp", True
+    noun = "queue"
+    by_pod = True
+    spread = False
+    speaks = "tcp"
+    all_promises = True
     companion_keys = {"controllers": "controller"}
 
     port: int = Field(9092, ge=1, le=65535)
     """the port of the applications' listener, which advertises the pods' names or addresses"""
     topics: list[str] = []
-    """the team's topics, whose weakest settings the suite's own topic copies; empty: all that the account may see"""
+    """your topics, whose weakest settings holdfast's test topic copies; empty: all that the account can see"""
     acks: Literal["all", "1", "0"] = "all"
-    """the `acks` of the team's producers, which no broker can tell"""
+    """the `acks` setting of your producers, which cannot be read from a broker"""
     user: str = ""
     """the SASL user; empty: the listener has no SASL"""
     password: Credential = ""
@@ -41,30 +47,33 @@ class KafkaSection(StoreSection):
     tls: ClientTls | None = None
     """TLS to the brokers"""
     prefix: str = Field("", pattern=r"^[A-Za-z0-9._-]{0,100}$")
-    """what stands before `holdfast-` in the names of the suite's topic and group, where ACLs allow only a prefix"""
+    """a prefix before `holdfast-` in the names of the test topic and consumer group, if ACLs require one"""
     controllers: ControllersSection | None = None
-    """the controllers that are no brokers"""
+    """dedicated controllers, which are not brokers"""
 
-    _is_a_switch = field_validator("tls", mode="before")(switched)
+    _parse_tls_switch = field_validator("tls", mode="before")(switched)
 
     @field_validator("acks", mode="before")
     @classmethod
-    def _as_producers_write_it(cls, given: Any) -> Any:
-        return "all" if str(given) == "-1" else str(given)
+    def _normalize_acks(cls, value: Any) -> Any:
+        """Accept `acks` as a number too, and -1 as a synonym of "all"."""
+        return "all" if str(value) == "-1" else str(value)
 
     @field_validator("topics")
     @classmethod
-    def _are_topics(cls, named: list[str]) -> list[str]:
-        if wrong := [name for name in named if not _TOPIC.fullmatch(name)]:
-            raise ValueError(f"{wrong[0][:80]!r} is no topic's name, which has letters, digits, ., _ and - only")
-        return list(dict.fromkeys(named))
+    def _validate_topic_names(cls, names: list[str]) -> list[str]:
+        """Reject invalid topic names, and remove duplicates."""
+        if invalid := [name for name in names if not _TOPIC_NAME.fullmatch(name)]:
+            raise ValueError(f"{invalid[0][:80]!r} is not a valid topic name: use only letters, digits, ., _ and -")
+        return list(dict.fromkeys(names))
 
     @model_validator(mode="after")
-    def _can_sign_in(self) -> KafkaSection:
+    def _require_user_and_password_together(self) -> KafkaSection:
         if bool(self.user) != bool(self.password):
-            raise ValueError("for SASL name both user and password; without it, neither")
+            raise ValueError("set both `user` and `password` for SASL, or neither")
         return self
 
     @property
     def way_in(self) -> str:
+        """The name of the bootstrap Service, or an empty string if the profile has none."""
         return next(iter(self.services), "")

@@ -1,4 +1,4 @@
-"""The settings of the team's topics and of their Kafka, and the topic that copies them."""
+"""The settings of a Kafka cluster and its topics, and the settings that holdfast's test topic derives from them."""
 
 from __future__ import annotations
 
@@ -9,9 +9,11 @@ from types import ModuleType
 
 from holdfast.plugin.store import Finding
 
-MIN_ISR, UNCLEAN = "min.insync.replicas", "unclean.leader.election.enable"
+MIN_ISR = "min.insync.replicas"
+UNCLEAN = "unclean.leader.election.enable"
 TOPIC_KEYS = (MIN_ISR, UNCLEAN, "flush.messages", "flush.ms")
-OFFSETS, OFFSETS_FACTOR = "__consumer_offsets", "offsets.topic.replication.factor"
+OFFSETS = "__consumer_offsets"
+OFFSETS_FACTOR = "offsets.topic.replication.factor"
 TAKEOVER_KEYS = ("broker.session.timeout.ms", "controller.quorum.fetch.timeout.ms")
 DEFAULT_FACTOR = "default.replication.factor"
 BROKER_KEYS = (
@@ -26,13 +28,17 @@ BROKER_KEYS = (
     UNCLEAN,
 )
 # Whatever the brokers' defaults: nothing is compacted or expires during a run, and a killed run's records do expire.
-_KEPT = {"cleanup.policy": "delete", "retention.bytes": "-1", "retention.ms": str(24 * 3600 * 1000)}
-_KEPT |= {"compression.type": "producer"}  # the observer has no native codec
+_FIXED_TEST_TOPIC_CONFIGS = {
+    "cleanup.policy": "delete",
+    "retention.bytes": "-1",
+    "retention.ms": str(24 * 3600 * 1000),
+    "compression.type": "producer",  # the observer has no native codec
+}
 
 
 @dataclass(frozen=True, slots=True)
 class Topic:
-    """One of the team's."""
+    """The replicas and configuration of one application topic."""
 
     name: str
     replicas: Sequence[int]  # of the partition that has the fewest
@@ -40,62 +46,75 @@ class Topic:
 
     @property
     def min_isr(self) -> int:
+        """The effective `min.insync.replicas`, which is at most the number of replicas."""
         return min(int(self.configs[MIN_ISR]), len(self.replicas))
 
     @property
     def spare(self) -> int:
-        """The replicas that it can do without."""
+        """The number of replicas that can be down while writes with acks=all still succeed."""
         return len(self.replicas) - self.min_isr
 
     @property
     def unclean(self) -> bool:
+        """Whether unclean leader election is enabled."""
         return self.configs[UNCLEAN] == "true"
 
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """What one broker tells. What the account may not see is empty."""
+    """The cluster's settings according to one broker. Those that the account may not read are empty."""
 
     topics: Sequence[Topic]
     acks: str
     broker: Mapping[str, str]
-    internal: Mapping[str, int]  # Kafka's own topics -> the fewest replicas of a partition
-    hidden: Sequence[str]  # those that the account may not see
-    victim: int | None  # the broker that is to lead holdfast's topic, and so to be hit
+    internal: Mapping[str, int]  # internal topic -> the fewest replicas of any of its partitions
+    hidden: Sequence[str]  # the internal topics that the account may not describe
+    victim: int | None  # the broker that should lead the test topic, and that faults will therefore hit
     voters: Sequence[int]
     alone: bool = False  # whether the profile names one broker, so that no takeover is promised
 
     def own_replicas(self) -> list[int]:
-        """Those of the weakest partition; the first is to lead."""
+        """Return the broker ids for the test topic, preferred leader first: those of the least replicated
+        partition.
+        """
         weakest = min((topic.replicas for topic in self.topics), key=len)
         return sorted(weakest, key=lambda node: node != self.victim)
 
     def own_configs(self) -> dict[str, str]:
-        """The weakest of each. `min.insync.replicas` is weak at 1, and otherwise where the fewest replicas may fail."""
-        least = min(topic.min_isr for topic in self.topics)
+        """Return the test topic's configuration, which takes the weakest value of each setting among the topics.
+
+        For `min.insync.replicas`, that is 1 if any topic has it, or else the value that tolerates the fewest failures.
+        """
+        lowest = min(topic.min_isr for topic in self.topics)
         strictest = len(self.own_replicas()) - min(topic.spare for topic in self.topics)
-        min_isr = least if least == 1 else strictest
-        if min_isr == len(self.own_replicas()):  # before Kafka 3.7, more than there are replicas refuses every write
-            min_isr += any(int(topic.configs[MIN_ISR]) > len(topic.replicas) for topic in self.topics)
+        min_isr = lowest if lowest == 1 else strictest
+        exceeds_replicas = any(int(topic.configs[MIN_ISR]) > len(topic.replicas) for topic in self.topics)
+        if exceeds_replicas and min_isr == len(self.own_replicas()):
+            min_isr += 1  # reproduce the mistake: before Kafka 3.7, such a topic rejects every write
         flushes = {key: max((topic.configs[key] for topic in self.topics), key=int) for key in TOPIC_KEYS[2:]}
         unclean = str(any(topic.unclean for topic in self.topics)).lower()
-        return {MIN_ISR: str(min_isr), UNCLEAN: unclean, **flushes, **_KEPT}
+        return {MIN_ISR: str(min_isr), UNCLEAN: unclean, **flushes, **_FIXED_TEST_TOPIC_CONFIGS}
 
     # Released methods, which holdfast no longer calls.
 
     def risks(self) -> Iterator[Finding]:
+        """Yield the settings that can lose confirmed messages when a broker fails."""
         yield from _rules().detect_message_loss(self)
 
     def no_copy(self) -> Iterator[Finding]:
+        """Yield a finding for the topics that have only one replica."""
         yield from _rules().detect_single_replicas(self)
 
     def stops_writes(self) -> Iterator[Finding]:
+        """Yield the settings that block producers while one broker or controller is down."""
         yield from _rules().detect_blocked_producers(self)
 
     def stops_readers(self) -> Iterator[Finding]:
+        """Yield the settings that block consumers while one broker is down."""
         yield from _rules().detect_blocked_consumers(self)
 
     def unseen(self) -> Iterator[Finding]:
+        """Yield a finding for the settings that the account may not read."""
         yield from _rules().detect_hidden_settings(self)
 
 

@@ -1,4 +1,4 @@
-"""A Kafka as its brokers tell of it, and holdfast's own topic in it."""
+"""The store class for Kafka: its health and findings, and the life cycle of holdfast's test topic."""
 
 from __future__ import annotations
 
@@ -61,12 +61,16 @@ from holdfast.stores.kafka.section import KafkaSection
 from holdfast.stores.kafka.settings import BROKER_KEYS, OFFSETS, TAKEOVER_KEYS, TOPIC_KEYS, Settings, Topic
 from holdfast.stores.kafka.view import View
 
-_RATE, _MOST, _BESIDE, _POLLS = 20.0, 100.0, 10.0, 5.0  # attempts per second
-_KNOWN_S = 30.0  # seconds until every broker knows a new topic
-_OWN = r"holdfast-[a-z0-9]+-[0-9a-f]{6}\.replica"  # of any run, behind the prefix; MirrorMaker skips that ending
-_NO_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION"
-_LEFT = "topics of holdfast"
-_DESCRIBE = "Allow the account Describe and DescribeConfigs on the team's topics. It needs neither Read nor Write."
+_WRITES_PER_S = 20.0
+_MAX_WRITES_PER_S = 100.0
+_MEMBER_WRITES_PER_S = 10.0
+_POLLS_PER_S = 5.0
+_TOPIC_READY_TIMEOUT_S = 30.0  # until every broker knows a new topic
+# Follows the profile's prefix. MirrorMaker skips topics that end in ".replica".
+_TEST_TOPIC_PATTERN = r"holdfast-[a-z0-9]+-[0-9a-f]{6}\.replica"
+_UNKNOWN_TOPIC_ERROR = "UNKNOWN_TOPIC_OR_PARTITION"
+_LEFTOVER_KIND = "topics of holdfast"
+_DESCRIBE_REMEDY = "Grant the account Describe and DescribeConfigs on your topics. It needs neither Read nor Write."
 
 
 class Kafka(
@@ -80,44 +84,52 @@ class Kafka(
     ReportsOtherRisks,
     WritesToMember,
 ):
-    """Faults aim at the leader of holdfast's topic, which has one partition."""
+    """A Kafka cluster under test. Faults target the leader of holdfast's test topic, which has one partition."""
 
     entry: KafkaSection
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
         self._brokers = Brokers(self, self.entry)
-        self._own = ""  # holdfast's topic, while it is there
+        self._test_topic = ""  # empty unless the topic exists
         self._traffic: Traffic | None = None
-        self._reads = False  # whether a consumer group was started
+        self._uses_consumer_group = False
 
     @property
     def checkers(self) -> Sequence[Checker]:
+        """The guarantees to verify: every confirmed message is delivered at least once, and in order."""
         return AtLeastOnce(), InOrder(pipelined=True)
 
     def leaderships(self, deadline: Deadline) -> Mapping[str, Leadership]:
-        del deadline  # each question has a short time of its own
-        view, topics = self._look()
-        others = [name for name in view.topics if name not in topics and not _is_own(name)]  # a fault hits them, too
-        return view.leaderships([*filter(None, [self._own]), *topics, *others])
+        """Return the leader and health of a sample of partitions by name, starting with that of the test topic."""
+        del deadline  # each query has its own short timeout
+        view, topics = self._fetch_view_and_topics()
+        test_topics = [self._test_topic] if self._test_topic else []
+        # A fault also hits the topics that the profile does not list.
+        other_topics = [name for name in view.topics if name not in topics and not _has_test_topic_name(name)]
+        return view.leaderships([*test_topics, *topics, *other_topics])
 
     def risks(self, deadline: Deadline) -> list[str]:
+        """Return the settings under which losing a broker could lose a confirmed message."""
         del deadline
-        return [*rules.detect_message_loss(self._settings()), *self.not_persistent()]
+        return [*rules.detect_message_loss(self._fetch_settings()), *self.not_persistent()]
 
     def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
-        """Also separate controllers: the metadata of every topic goes with theirs."""
-        fleeting = sorted(
-            body["metadata"]["name"]
-            for name, controllers in self.entry.companions(self.name).items()
-            for body in self.system.parts.bodies(name)
-            if mounts_only_ephemeral(body, controllers.container)
-        )
-        told = [f"the controllers' metadata is not on a persistent volume: {', '.join(fleeting)}"] if fleeting else []
-        return [*super().not_persistent(among), *told]
+        """Report the brokers without a persistent volume, and also dedicated controllers, which hold all metadata."""
+        ephemeral_controllers: list[str] = []
+        for name, controllers in self.entry.companions(self.name).items():
+            for pod in self.system.parts.bodies(name):
+                if mounts_only_ephemeral(pod, controllers.container):
+                    ephemeral_controllers.append(pod["metadata"]["name"])
+        risks = list(super().not_persistent(among))
+        if ephemeral_controllers:
+            names = ", ".join(sorted(ephemeral_controllers))
+            risks.append(f"the controllers' metadata is not on a persistent volume: {names}")
+        return risks
 
     def other_risks(self) -> Sequence[str]:
-        settings = self._settings()
+        """Return the findings that block no fault: availability risks, unsafe defaults and unreadable settings."""
+        settings = self._fetch_settings()
         defaults = rules.detect_weak_defaults(settings.broker, self.entry.least)
         return [
             *rules.detect_blocked_producers(settings),
@@ -127,230 +139,298 @@ class Kafka(
         ]
 
     def why_down(self) -> Sequence[str]:
-        settings = self._settings()
+        """Return the settings that block producers or consumers while one broker is down."""
+        settings = self._fetch_settings()
         return [
             *rules.detect_single_replicas(settings),
             *rules.detect_blocked_producers(settings),
-            *(rules.detect_blocked_consumers(settings) if self._reads else ()),
+            *(rules.detect_blocked_consumers(settings) if self._uses_consumer_group else ()),
         ]
 
     def takeover(self) -> RecoveryBudget:
-        """The controller fences a silent broker when its session ends, which a new controller counts anew."""
-        broker = self._settings().broker
+        """Estimate from the controller's timeouts how long it takes to replace an unresponsive leader.
+
+        The controller fences a broker when its session times out, and a new controller restarts that timer.
+        """
+        broker = self._fetch_settings().broker
         if "controller" not in broker.get("process.roles", "") or not all(map(broker.get, TAKEOVER_KEYS)):
-            return NOT_DERIVED  # a broker's copy of these settings says nothing
+            return NOT_DERIVED  # these settings have no effect on a node that is only a broker
         return budget("takeover", *((key, int(broker[key]) / 1000) for key in TAKEOVER_KEYS), ("elections", 3))
 
     def data_folders(self, pod: Pod) -> list[str]:
-        broker = self._settings(pod).broker
+        """Return the broker's log and metadata directories. Raise Unknown if the account may not read them."""
+        broker = self._fetch_settings(pod).broker
         if not (folders := broker.get("log.dirs") or broker.get("log.dir")):
-            raise Unknown(f"{pod.name} does not show its log.dirs to this account")
+            raise Unknown(f"the account may not read log.dirs of {pod.name}")
         return [folder.strip() for folder in [*folders.split(","), broker.get("metadata.log.dir")] if folder]
 
     def try_out(self) -> list[str]:
-        """Also rehearses the creation and the removal of a topic."""
-        if not (disputes := super().try_out()):
+        """Report leadership problems for `holdfast profile check`. If there are none, dry-run creating a topic."""
+        disputes = super().try_out()
+        if not disputes:
             self._brokers.addresses()
-            self._create(self._topic(new_ledger(self.system)), self._settings(), rehearse=True)
+            self._create_topic(self._test_topic_name(new_ledger(self.system)), self._fetch_settings(), dry_run=True)
         return disputes
 
     def write(self) -> Traffic:
-        ledger, settings = new_ledger(self.system), self._settings()
-        topic, place = self._topic(ledger), f'the store "{self.name}"'
-        self._create(topic, settings, rehearse=True)  # a refusal leaves nothing to remove
-        leftover = Leftover(place, _LEFT, f"{self.entry.prefix}holdfast-", "`holdfast uninstall` removes them.")
+        """Create the test topic, register its removal, and start producing to it."""
+        ledger = new_ledger(self.system)
+        settings = self._fetch_settings()
+        topic = self._test_topic_name(ledger)
+        place = f'the store "{self.name}"'
+        self._create_topic(topic, settings, dry_run=True)  # if this is rejected, there is nothing to clean up
+        leftover = Leftover(
+            place, _LEFTOVER_KIND, f"{self.entry.prefix}holdfast-", "`holdfast uninstall` removes them."
+        )
         self.system.left_data.removed_by("remove the topic", lambda: self._remove_topic(topic), leftover)
-        self._create(topic, settings, rehearse=False)
-        self._own = topic
+        self._create_topic(topic, settings, dry_run=False)
+        self._test_topic = topic
         try:
-            has_leader: Any = without_complaints("a leader that every broker names", list)
-            eventually(lambda _: self._own_leadership().disputes, has_leader, _KNOWN_S, f"{topic} is not ready")
-        except Broken as late:
-            raise Unknown(explanation_of(late)) from None
-        view, judged = self._look()
-        if others := len([name for name in view.topics if _is_teams(name) and name not in judged]):
-            attach_caveat(
-                f"Faults hit whole brokers. The settings of {others} topics outside `topics` were not checked."
+            has_leader: Any = without_complaints("a leader that all brokers agree on", list)
+            eventually(
+                lambda _: self._test_topic_leadership().disputes,
+                has_leader,
+                _TOPIC_READY_TIMEOUT_S,
+                f"{topic} is not ready",
             )
-        probe = self._probe(DIRECT, _RATE, ledger, acks=self.entry.acks)
+        except Broken as error:
+            raise Unknown(explanation_of(error)) from None
+        view, checked_topics = self._fetch_view_and_topics()
+        unchecked = [name for name in view.topics if _is_application_topic(name) and name not in checked_topics]
+        if unchecked:
+            attach_caveat(
+                f"Faults hit whole brokers. The settings of {len(unchecked)} topics outside `topics` were not checked."
+            )
+        probe = self._probe_spec(DIRECT, _WRITES_PER_S, ledger, acks=self.entry.acks)
         run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
         self._traffic = Writers(
-            run, ledger, DIRECT, members=self, specification=WritersSpec(max_rate=self.system.capped(_MOST))
+            run, ledger, DIRECT, members=self, specification=WritersSpec(max_rate=self.system.capped(_MAX_WRITES_PER_S))
         )
         return self._traffic
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
-        probe = self._probe(MINORITY, _BESIDE, traffic.ledger, acks=self.entry.acks, only=pod.ip)
+        """Start a producer that uses only this broker, and return its probe's name."""
+        probe = self._probe_spec(MINORITY, _MEMBER_WRITES_PER_S, traffic.ledger, acks=self.entry.acks, only=pod.ip)
         return start_member_writer(self, traffic, pod, probe)
 
     def read_beside(self, traffic: Traffic) -> str:
-        group, coordinated_by_leader = self._group()
-        self._reads = bool(group)
+        """Start a consumer of the test topic, in a consumer group if possible, and return its probe's name."""
+        group, coordinated_by_leader = self._choose_consumer_group()
+        self._uses_consumer_group = bool(group)
         if group and not coordinated_by_leader:
-            attach_caveat("The loss of a group's coordinator was not tried: the leader was found to coordinate none.")
+            attach_caveat("The loss of a group coordinator was not tested: no group was found that the leader manages.")
         if not group:
             attach_caveat(
-                "The reader has committed no offsets, so the loss of a group's coordinator was not tried: the account "
-                f"sees no consumer group, or may not Read those with the prefix {self.entry.prefix}holdfast-."
+                "The consumer committed no offsets, so the loss of a group coordinator was not tested: the account "
+                f"sees no consumer group, or lacks Read on groups with the prefix {self.entry.prefix}holdfast-."
             )
-        return start_consumer(self, traffic, self._probe("reader", _POLLS, traffic.ledger, group=group))
+        return start_consumer(self, traffic, self._probe_spec("reader", _POLLS_PER_S, traffic.ledger, group=group))
 
     def await_return(self, world: World) -> None:
-        """A topic that has gone does not come back, and its loss needs no complete cluster to be told."""
-        if not self._is_gone():
+        """Wait until all brokers have rejoined, unless the test topic is gone, which waiting cannot change."""
+        if not self._is_test_topic_gone():
             super().await_return(world)
 
     def read_places(self, traffic: Traffic) -> Sequence[ReadPlace]:
-        return [ReadPlace.of_partitions("the topic", {f"{self._own}-0": lambda: self._rows(traffic.ledger)})]
+        """Return the test topic as the only source from which the messages are read back."""
+        return [
+            ReadPlace.of_partitions(
+                "the topic", {f"{self._test_topic}-0": lambda: self._read_test_topic(traffic.ledger)}
+            )
+        ]
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
-        """By who has confirmed what is lost, and who has confirmed next."""
-        if not (traffic := self._traffic):
+        """Explain lost messages by comparing the broker that confirmed them with the next leader."""
+        traffic = self._traffic
+        if not traffic:
             return ()
-        names = {name for verdict in verdicts for name in verdict.lost}
-        confirmed = sorted((one for one in traffic.attempts(*traffic.writers) if one.ok), key=lambda one: one.end)
-        if not (lost := [one for one in confirmed if f"{one.probe}-{one.seq:06d}" in names]):
+        lost_ids: set[str] = set()
+        for verdict in verdicts:
+            lost_ids.update(verdict.lost)
+        confirmed = [attempt for attempt in traffic.attempts(*traffic.writers) if attempt.ok]
+        confirmed.sort(key=lambda attempt: attempt.end)
+        lost = [attempt for attempt in confirmed if f"{attempt.probe}-{attempt.seq:06d}" in lost_ids]
+        if not lost:
             return ()
-        if self._is_gone():
-            return ["no broker knows the topic any more"]
+        if self._is_test_topic_gone():
+            return ["the test topic no longer exists on any broker"]
         if self.entry.acks == "0":
             return ["with acks=0 a message counts as accepted when it is sent, whether or not a broker stores it"]
-        former, offsets = lost[0], [one.position or 0 for one in lost]
-        what = f"offsets {min(offsets)} to {max(offsets)}, which {former.answered_by} had confirmed"
-        later = (one.answered_by for one in confirmed if one.timeline > former.timeline)
-        if (successor := next(later, former.answered_by)) == former.answered_by:
-            return [f"the log no longer has {what} with acks={self.entry.acks}"]
-        return [f"a replica that was behind has taken over: {successor} lacked {what} with acks={self.entry.acks}"]
+
+        old_leader = lost[0].answered_by
+        offsets = [attempt.position or 0 for attempt in lost]
+        loss = f"offsets {min(offsets)} to {max(offsets)}, which {old_leader} had confirmed with acks={self.entry.acks}"
+        later_leaders = (attempt.answered_by for attempt in confirmed if attempt.timeline > lost[0].timeline)
+        new_leader = next(later_leaders, old_leader)
+        if new_leader == old_leader:
+            return [f"the log no longer has {loss}"]
+        return [f"a replica that was behind has taken over: {new_leader} lacked {loss}"]
 
     def remove_own_data(self) -> str:
-        """Remove the topics that runs have left, if their first record or the cluster's record proves that."""
+        """Delete the test topics that earlier runs left behind. Return a description of them, or "" if none."""
         view = self._brokers.look(None)
         if not view.told:
-            raise Unknown(f"no broker lists the topics: {'; '.join(view.silent.values())}")
+            raise Unknown(f"the topics could not be listed: {'; '.join(view.silent.values())}")
         removed = []
         for topic in sorted(view.topics):
-            if not re.fullmatch(re.escape(self.entry.prefix) + _OWN, topic):
+            if not re.fullmatch(re.escape(self.entry.prefix) + _TEST_TOPIC_PATTERN, topic):
                 continue
-            if len(view.partitions(topic)) == 1 and self._is_own(topic):
+            if len(view.partitions(topic)) == 1 and self._was_created_by_holdfast(topic):
                 self._remove_topic(topic)
                 removed.append(topic)
             else:
                 self.system.left_data.spare(f"the topic {topic}", NO_PROOF)
-        self.system.left_data.swept(_LEFT, 0.0, prefix=f"{self.entry.prefix}holdfast-")
+        self.system.left_data.swept(_LEFTOVER_KIND, 0.0, prefix=f"{self.entry.prefix}holdfast-")
         return f"the topics {', '.join(removed)}" if removed else ""
 
-    def _look(self) -> tuple[View, Sequence[str]]:
-        """Return the brokers' view and the team's topics. Raise Unknown if there is none, or a named one is missing."""
-        named = self.entry.topics
+    def _fetch_view_and_topics(self) -> tuple[View, Sequence[str]]:
+        """Return the brokers' metadata, and the names of the application topics to check.
+
+        Raise Unknown if there is no such topic, or if one that the profile lists is missing.
+        """
+        configured = self.entry.topics
         view = self._brokers.look(None)
-        for topic in named:
+        for topic in configured:
             if not view.told or topic in view.topics:
                 continue
-            errors = {answer["errors"].get(topic, "") for answer in self._brokers.look([topic]).told.values()}
+            errors = {response["errors"].get(topic, "") for response in self._brokers.look([topic]).told.values()}
             if "TOPIC_AUTHORIZATION_FAILED" in errors:
-                raise access_denied(self.name, f"the account is not shown the topic {topic}", _DESCRIBE)
-            if errors == {_NO_TOPIC} and not (view.silent or self._own):
-                raise Unknown(
-                    Explanation(f"there is no topic {topic}", remedies=["Name the team's topics (key `topics`)."])
-                )
-        topics = named or list(filter(_is_teams, view.topics))
-        if view.told and not (topics or self._own):
+                raise access_denied(self.name, f"the account may not describe the topic {topic}", _DESCRIBE_REMEDY)
+            if errors == {_UNKNOWN_TOPIC_ERROR} and not (view.silent or self._test_topic):
+                raise Unknown(Explanation(f"there is no topic {topic}", remedies=["Correct `topics` in the profile."]))
+        topics = configured or list(filter(_is_application_topic, view.topics))
+        if view.told and not (topics or self._test_topic):
             raise Unknown(
                 Explanation(
-                    "the account sees no topic, so there are no settings to check and to copy",
-                    remedies=[f"Let the application create its topics first. {_DESCRIBE}"],
+                    "the account sees no topic, so there are no settings to check or to copy to the test topic",
+                    remedies=[f"Let the application create its topics first. {_DESCRIBE_REMEDY}"],
                 )
             )
         return view, topics or ["every topic"]
 
-    def _settings(self, pod: Pod | None = None) -> Settings:
-        """As this broker tells them, or any. Raises Unknown."""
-        view, topics = self._look()
-        nodes = [(node, one) for node in view.brokers if (one := view.pod(node)) and one.name in view.told]
-        nodes = [(node, one) for node, one in nodes if pod is None or one.name == pod.name]
-        if not nodes or not all(map(view.partitions, topics)):
-            raise Unknown(f"no broker tells the settings of the topics: {'; '.join(view.silent.values())}")
-        keys = {"topic_keys": TOPIC_KEYS, "broker_keys": BROKER_KEYS}
-        told = self._brokers.ask([nodes[0][1]], "settings", topics=topics, node=nodes[0][0], **keys)
-        if hidden := [name for name in topics if name not in told["topics"]]:
-            raise access_denied(self.name, f"the account is not shown the settings of the topic {hidden[0]}", _DESCRIBE)
-        fewest = {name: min(view.partitions(name), key=lambda one: len(one.replicas)) for name in topics}
-        # A website must lose a leader that it uses. Else the active controller, whose loss takes longest to mend.
-        weakest = min(fewest.values(), key=lambda one: len(one.replicas))
-        victim = weakest.leader if self.system.is_website else told["controller"]
+    def _fetch_settings(self, pod: Pod | None = None) -> Settings:
+        """Read the topic and broker settings from `pod`, or from any broker. Raise Unknown if that fails."""
+        view, topics = self._fetch_view_and_topics()
+        candidates: list[tuple[int, Pod]] = []
+        for node in view.brokers:
+            candidate = view.pod(node)
+            if candidate and candidate.name in view.told and (pod is None or candidate.name == pod.name):
+                candidates.append((node, candidate))
+        if not candidates or not all(map(view.partitions, topics)):
+            raise Unknown(f"the topics' settings could not be read: {'; '.join(view.silent.values())}")
+        broker_id, broker_pod = candidates[0]
+        response = self._brokers.ask(
+            [broker_pod], "settings", topics=topics, node=broker_id, topic_keys=TOPIC_KEYS, broker_keys=BROKER_KEYS
+        )
+        if hidden := [name for name in topics if name not in response["topics"]]:
+            raise access_denied(
+                self.name, f"the account may not read the settings of the topic {hidden[0]}", _DESCRIBE_REMEDY
+            )
+
+        least_replicated = {
+            name: min(view.partitions(name), key=lambda partition: len(partition.replicas)) for name in topics
+        }
+        weakest = min(least_replicated.values(), key=lambda partition: len(partition.replicas))
+        # A test of a website must hit a leader that the website uses. Otherwise hit the active controller,
+        # whose loss takes longest to recover from.
+        victim = weakest.leader if self.system.is_website else response["controller"]
+        internal_replicas: dict[str, int] = {}
+        for name, partitions in response["internal"].items():
+            internal_replicas[name] = min(len(partition["replicas"]) for partition in partitions)
         return Settings(
-            [Topic(name, fewest[name].replicas, told["topics"][name]) for name in topics],
+            [Topic(name, least_replicated[name].replicas, response["topics"][name]) for name in topics],
             self.entry.acks,
-            told["broker"],
-            {name: min(len(one["replicas"]) for one in found) for name, found in told["internal"].items()},
-            told["hidden"],
+            response["broker"],
+            internal_replicas,
+            response["hidden"],
             victim,
-            told["voters"],
+            response["voters"],
             alone=not self.entry.failover,
         )
 
-    def _topic(self, ledger: str) -> str:
+    def _test_topic_name(self, ledger: str) -> str:
         return f"{self.entry.prefix}holdfast-{ledger}.replica"
 
-    def _own_leadership(self) -> Leadership:
-        return next(iter(self._brokers.look([self._own]).leaderships([self._own]).values()))
+    def _test_topic_leadership(self) -> Leadership:
+        """Query the brokers for the leader and health of the test topic's only partition."""
+        return next(iter(self._brokers.look([self._test_topic]).leaderships([self._test_topic]).values()))
 
-    def _is_gone(self) -> bool:
-        """Whether every broker denies holdfast's topic. One that starts answers only once it has all metadata."""
-        view = self._brokers.look([self._own])
-        denials = [one["errors"].get(self._own) == _NO_TOPIC for one in view.told.values()]
-        return len(denials) >= self.entry.least and all(denials) and not view.silent
+    def _is_test_topic_gone(self) -> bool:
+        """Return whether every broker reports the test topic as unknown.
 
-    def _create(self, topic: str, settings: Settings, *, rehearse: bool) -> None:
-        like = {"replicas": settings.own_replicas(), "configs": settings.own_configs()}
-        self._brokers.ask(self.ready_pods()[:1], "create", topic=topic, rehearse=rehearse, **like)
+        A starting broker cannot cause a false alarm, because it responds only once it has all metadata.
+        """
+        view = self._brokers.look([self._test_topic])
+        reports_unknown = [
+            response["errors"].get(self._test_topic) == _UNKNOWN_TOPIC_ERROR for response in view.told.values()
+        ]
+        return len(reports_unknown) >= self.entry.least and all(reports_unknown) and not view.silent
 
-    def _is_own(self, topic: str) -> bool:
+    def _create_topic(self, topic: str, settings: Settings, *, dry_run: bool) -> None:
+        """Create a test topic with the weakest settings of the application topics."""
+        layout = {"replicas": settings.own_replicas(), "configs": settings.own_configs()}
+        self._brokers.ask(self.ready_pods()[:1], "create", topic=topic, rehearse=dry_run, **layout)
+
+    def _was_created_by_holdfast(self, topic: str) -> bool:
+        """Return whether the topic's first record, or the cluster's list of runs, proves that holdfast created it."""
         ledger = topic.removeprefix(f"{self.entry.prefix}holdfast-").removesuffix(".replica")
         first_value = self._brokers.ask(self.ready_pods(), "first_value", topic=topic)["value"]
         return owns_container(ledger, first_value, self.system.left_data.recorded_runs())
 
     def _remove_topic(self, topic: str) -> None:
-        """Remove a topic of holdfast's, and the consumer groups that are named after it."""
+        """Delete a test topic, and the consumer groups that are named after it."""
         pods = self.ready_pods()
         self._brokers.ask_each(pods, "remove_groups", pattern=rf"{re.escape(topic)}\.\d+")
         self._brokers.ask(pods, "remove_topics", topics=[topic])
-        self._own = ""
+        self._test_topic = ""
 
-    def _probe(self, name: str, rate: float, ledger: str, **more: Any) -> StoreProbe:
-        own = {"topic": self._own, "key": f"{self._own}-0"}
-        settings = {**self._brokers.way, **self._brokers.addresses(), **own, **more}
+    def _probe_spec(self, name: str, rate: float, ledger: str, **extra_settings: Any) -> StoreProbe:
+        """Return the specification of a producer or consumer of the test topic, for the observer to run."""
+        target = {"topic": self._test_topic, "key": f"{self._test_topic}-0"}
+        settings = {**self._brokers.way, **self._brokers.addresses(), **target, **extra_settings}
         return StoreProbe(f"{__package__}.probe", name, self.system.capped(rate), ledger, settings)
 
-    def _group(self) -> tuple[str, bool]:
-        """A name, and whether the leader coordinates it. None where asking for it might create the offsets topic."""
-        view, settings = self._brokers.look([self._own]), self._settings()
-        listed = self._brokers.ask_each(view.pods, "has_groups").values()
-        if OFFSETS not in settings.internal and not any(one.get("any") for one in listed):
-            return "", False
-        leader = view.partitions(self._own)[0].leader
-        told = self._brokers.ask(self.ready_pods(), "group", topic=self._own, node=leader)
-        return told["group"], told.get("coordinator") == leader
+    def _choose_consumer_group(self) -> tuple[str, bool]:
+        """Return a consumer group name, and whether the test topic's leader is its coordinator.
 
-    def _rows(self, ledger: str) -> Iterator[StoredRow]:
-        """From the start, at the leader. Raises Unknown while it has records that consumers cannot read yet."""
-        if self._is_gone():
+        The name is empty if the account may not use it, or if the lookup might create Kafka's offsets topic.
+        """
+        view = self._brokers.look([self._test_topic])
+        settings = self._fetch_settings()
+        listings = self._brokers.ask_each(view.pods, "has_groups").values()
+        if OFFSETS not in settings.internal and not any(listing.get("any") for listing in listings):
+            return "", False
+        leader = view.partitions(self._test_topic)[0].leader
+        response = self._brokers.ask(self.ready_pods(), "group", topic=self._test_topic, node=leader)
+        return response["group"], response.get("coordinator") == leader
+
+    def _read_test_topic(self, ledger: str) -> Iterator[StoredRow]:
+        """Yield all records of the test topic from its leader. Raise Unknown if some cannot be consumed yet."""
+        if self._is_test_topic_gone():
             return
-        leader, offset, end = self.leading_pod(), 0, 1
+        leader = self.leading_pod()
+        offset = 0
+        end = 1  # until the first response gives the real end
         while offset < end:
-            told = self._brokers.ask([leader], "read", topic=self._own, offset=offset)
-            end, records = told["end"], told["records"]
+            response = self._brokers.ask([leader], "read", topic=self._test_topic, offset=offset)
+            end, records = response["end"], response["records"]
             if offset < end and not records:
                 raise Unknown(f"{leader.name} serves the topic up to offset {offset}, but its log ends at {end}")
-            for at, text in records:
-                note, offset = read_note(text), at + 1
-                yield row_of_note(ledger, note.client if note else "unreadable", note.seq if note else at, text)
+            for record_offset, text in records:
+                offset = record_offset + 1
+                if note := read_note(text):
+                    yield row_of_note(ledger, note.client, note.seq, text)
+                else:
+                    yield row_of_note(ledger, "unreadable", record_offset, text)
 
 
-def _is_own(topic: str) -> bool:
-    return bool(re.search(f"{_OWN}$", topic))
+def _has_test_topic_name(topic: str) -> bool:
+    return bool(re.search(f"{_TEST_TOPIC_PATTERN}$", topic))
 
 
-def _is_teams(topic: str) -> bool:
-    """Whether it holds the team's data. Cruise Control's topics hold metrics, and Strimzi chooses their settings."""
-    return not (topic.startswith(("__", "strimzi.cruisecontrol.")) or _is_own(topic))
+def _is_application_topic(topic: str) -> bool:
+    """Return whether a topic holds application data, unlike those of Kafka, holdfast and Cruise Control.
+
+    Cruise Control's topics hold metrics, and Strimzi chooses their settings.
+    """
+    return not (topic.startswith(("__", "strimzi.cruisecontrol.")) or _has_test_topic_name(topic))

@@ -1,4 +1,4 @@
-"""What the brokers tell of each other and of the partitions, without I/O."""
+"""Interprets the brokers' metadata about each other and about the partitions, without I/O."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from typing import Any
 
 from holdfast.plugin.store import Leadership, Pod
 
-_MOST_UNWELL = 5  # partitions that are told of by name: a topic may have thousands
+_MAX_REPORTED_UNHEALTHY = 5  # a topic may have thousands of partitions
 
 
 @dataclass(frozen=True, slots=True)
 class Partition:
-    """One partition, with brokers by their ids."""
+    """The state of one partition. Brokers are given by their ids."""
 
     leader: int  # -1: none
     epoch: int
@@ -22,11 +22,14 @@ class Partition:
 
 
 def pod_behind(host: str, pods: Sequence[Pod]) -> Pod | None:
-    """The pod that advertises this: its address, its name, or that of the workload of which it is the only pod."""
+    """Return the pod behind a broker's advertised host, or None unless exactly one matches.
+
+    The host may be the pod's IP address, its name, or the name of a workload that has only this pod.
+    """
     label = host.partition(".")[0]
-    found = [pod for pod in pods if host == pod.ip or label == pod.name]
-    found = found or [pod for pod in pods if pod.name.startswith(f"{label}-")]
-    return found[0] if len(found) == 1 else None
+    matches = [pod for pod in pods if host == pod.ip or label == pod.name]
+    matches = matches or [pod for pod in pods if pod.name.startswith(f"{label}-")]
+    return matches[0] if len(matches) == 1 else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,71 +37,96 @@ class View:
     """The metadata of every broker at one moment."""
 
     pods: Sequence[Pod]
-    told: Mapping[str, Mapping[str, Any]]  # by pod: its answer to the query `look`
-    silent: Mapping[str, str]  # by pod: why there is none
+    told: Mapping[str, Mapping[str, Any]]  # pod name -> its response to the query `look`
+    silent: Mapping[str, str]  # pod name -> why it did not respond
     names: Mapping[int, str]  # the id of each broker that was ever seen -> its pod
 
     def name(self, node: int) -> str:
+        """Return the pod name for a broker id, or "broker <id>" if its pod is unknown."""
         return self.names.get(node, f"broker {node}")
 
     def pod(self, node: int) -> Pod | None:
+        """Return the pod of the broker with this id, or None if it has none."""
         return next((pod for pod in self.pods if pod.name == self.names.get(node)), None)
 
     @property
     def brokers(self) -> dict[int, tuple[str, int]]:
         """The advertised address of each broker that is not fenced."""
-        return {node: (host, port) for one in self.told.values() for node, host, port in one["brokers"]}
+        addresses: dict[int, tuple[str, int]] = {}
+        for metadata in self.told.values():
+            for node, host, port in metadata["brokers"]:
+                addresses[node] = (host, port)
+        return addresses
 
     @property
     def topics(self) -> list[str]:
-        return sorted({name for one in self.told.values() for name in one["topics"]})
+        """The sorted names of the topics that any broker reports."""
+        names: set[str] = set()
+        for metadata in self.told.values():
+            names.update(metadata["topics"])
+        return sorted(names)
 
     def partitions(self, topic: str) -> list[Partition]:
-        """Each as the broker with the latest news tells it."""
-        return [max(said.values(), key=lambda one: one.epoch) for said in self._said(topic)]
+        """Return the topic's partitions. Where the brokers disagree, the highest leader epoch wins."""
+        return [max(reports.values(), key=lambda report: report.epoch) for reports in self._partition_reports(topic)]
 
     def leaderships(self, topics: Sequence[str]) -> dict[str, Leadership]:
-        """The first partition, one more for each other leader, and some that are not well."""
-        missing = self._missing()
-        found, leaders, unwell = dict[str, Leadership](), set[str | None](), 0
+        """Return the leader and health of a sample of partitions, by "<topic>-<number>".
+
+        The sample has the first partition, one more for each other leader, and the first few unhealthy ones.
+        """
+        missing_brokers = self._describe_missing_brokers()
+        sample: dict[str, Leadership] = {}
+        leaders: set[str | None] = set()
+        unhealthy_count = 0
         for topic in topics:
-            for number, said in enumerate(self._said(topic) or [{}]):
-                one = self._leadership(said, [] if found else missing)  # a missing broker is told of once
-                leader = one.leader.name if one.leader else None
-                unwell += bool(one.disputes or one.gaps)
-                if leader not in leaders or ((one.disputes or one.gaps) and unwell <= _MOST_UNWELL):
-                    found[f"{topic}-{number}"] = one
+            for number, reports in enumerate(self._partition_reports(topic) or [{}]):
+                # Missing brokers are reported only once, with the first partition.
+                state = self._partition_leadership(reports, [] if sample else missing_brokers)
+                leader = state.leader.name if state.leader else None
+                is_unhealthy = bool(state.disputes or state.gaps)
+                if is_unhealthy:
+                    unhealthy_count += 1
+                if leader not in leaders or (is_unhealthy and unhealthy_count <= _MAX_REPORTED_UNHEALTHY):
+                    sample[f"{topic}-{number}"] = state
                 leaders.add(leader)
-        return found
+        return sample
 
-    def _said(self, topic: str) -> list[dict[str, Partition]]:
-        """For each partition, what each broker says of it."""
-        said: dict[int, dict[str, Partition]] = {}
-        for pod, one in self.told.items():
-            for number, partition in enumerate(one["topics"].get(topic, [])):
-                said.setdefault(number, {})[pod] = Partition(**partition)
-        return list(said.values())
+    def _partition_reports(self, topic: str) -> list[dict[str, Partition]]:
+        """Return, for each partition of the topic, its state according to each broker, by pod name."""
+        reports: dict[int, dict[str, Partition]] = {}
+        for pod, metadata in self.told.items():
+            for number, partition in enumerate(metadata["topics"].get(topic, [])):
+                reports.setdefault(number, {})[pod] = Partition(**partition)
+        return list(reports.values())
 
-    def _missing(self) -> list[str]:
-        listed = [{self.names.get(node) for node, *_ in one["brokers"]} for one in self.told.values()]
-        fenced = [name for name in self.told if not all(name in names for names in listed)]
-        return [*self.silent.values(), *(f"{name} is fenced or not registered" for name in fenced)]
+    def _describe_missing_brokers(self) -> list[str]:
+        """Return a message for each broker that did not respond, or that some broker does not list."""
+        listed_by_all = set(self.told)
+        for metadata in self.told.values():
+            listed_by_all.intersection_update(self.names.get(node) for node, *_ in metadata["brokers"])
+        fenced = [f"{name} is fenced or not registered" for name in self.told if name not in listed_by_all]
+        return [*self.silent.values(), *fenced]
 
-    def _leadership(self, said: Mapping[str, Partition], missing: Sequence[str]) -> Leadership:
+    def _partition_leadership(self, reports: Mapping[str, Partition], missing_brokers: Sequence[str]) -> Leadership:
+        """Combine the brokers' reports on one partition into its leader, any disagreement, and its lagging replicas."""
         silent = list(self.silent)
-        if not said:
-            return Leadership("no broker tells of it", ["no broker tells of it"], 0, missing, silent=silent)
-        last = max(said.values(), key=lambda one: one.epoch)
-        leader, copies = self.pod(last.leader), len(last.replicas) - 1
-        gaps = [*missing, *(f"{self.name(node)} is not in sync" for node in last.replicas if node not in last.isr)]
+        if not reports:
+            summary = "no broker reports this partition"
+            return Leadership(summary, [summary], 0, missing_brokers, silent=silent)
+        latest = max(reports.values(), key=lambda report: report.epoch)
+        leader = self.pod(latest.leader)
+        follower_count = len(latest.replicas) - 1
+        lagging = [f"{self.name(node)} is not in sync" for node in latest.replicas if node not in latest.isr]
+        gaps = [*missing_brokers, *lagging]
         if leader is None:
-            seen = f"no leader among its replicas ({', '.join(map(self.name, last.replicas))})"
-            return Leadership(seen, [seen], copies, gaps, silent=silent)
-        disputes = [f"its leader {leader.name} does not answer"] if leader.name in self.silent else []
-        disputes += [
-            f"{pod} does not know that {leader.name} leads"
-            for pod in self.told
-            if pod not in said or said[pod].leader != last.leader
-        ]
-        seen = f"{leader.name} leads in epoch {last.epoch}, {len(last.isr)} of {copies + 1} replicas are in sync"
-        return Leadership(seen, disputes, copies, gaps, leader, last.epoch, silent=silent)
+            summary = f"no leader among its replicas ({', '.join(map(self.name, latest.replicas))})"
+            return Leadership(summary, [summary], follower_count, gaps, silent=silent)
+
+        disputes = [f"its leader {leader.name} does not respond"] if leader.name in self.silent else []
+        for pod in self.told:
+            if pod not in reports or reports[pod].leader != latest.leader:
+                disputes.append(f"{pod} does not know that {leader.name} leads")
+        in_sync = f"{len(latest.isr)} of {len(latest.replicas)} replicas are in sync"
+        summary = f"{leader.name} leads in epoch {latest.epoch}, {in_sync}"
+        return Leadership(summary, disputes, follower_count, gaps, leader, latest.epoch, silent=silent)

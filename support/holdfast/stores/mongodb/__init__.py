@@ -1,1 +1,1 @@
-"""MongoDB: a server alone, or a replica set."""
+"""The store plugin for MongoDB, as a standalone server or a replica set."""

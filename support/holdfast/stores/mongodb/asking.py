@@ -1,4 +1,4 @@
-"""Asks the pods of a MongoDB through the observer, and tells a member in trouble from one that keeps holdfast out."""
+"""Queries MongoDB's pods through the observer, and distinguishes an unhealthy member from denied access."""
 
 from __future__ import annotations
 
@@ -22,24 +22,30 @@ from holdfast.stores.mongodb.member import Json, Member, process_of
 from holdfast.stores.mongodb.section import MongoSection
 from holdfast.stores.mongodb.view import View
 
-_ASK_S = 3.0  # seconds; a healthy member answers in milliseconds, after a sign-in that takes some dozen
-_NO_OPERATION = {"currentOp": 1, "opid": -1}  # lists none, and says whether the server is locked
+_QUERY_TIMEOUT_S = 3.0  # a healthy member needs well under a second, including the login
+_LOCK_STATUS_COMMAND = {"currentOp": 1, "opid": -1}  # matches no operation, but the reply shows an fsyncLock
 _UNAUTHORIZED = 13
-_TLS = "If it demands TLS, set `tls` in the profile, with `certificate` and `key` if it wants one; else leave that out."
-_SHARDED = "holdfast tests a MongoDB that is alone or one replica set, and no sharded cluster. Take this entry out."
+_TLS_REMEDY = (
+    "Set `tls` in the profile only if the server requires TLS. Add `certificate` and `key` for a client certificate."
+)
+_SHARDED_REMEDY = (
+    "holdfast supports a standalone MongoDB or one replica set, but not sharding. Remove this profile entry."
+)
 
 
 class Members:
-    """The pods of one entry of the profile."""
+    """A client for the pods of one MongoDB server or replica set."""
 
     def __init__(self, workload: Workload, entry: MongoSection) -> None:
-        self._workload, self._entry = workload, entry
-        self._access = Access(workload, entry.port, "port", _TLS)
-        self._signed_in = self._agrees = False
+        self._workload = workload
+        self._entry = entry
+        self._access = Access(workload, entry.port, "port", _TLS_REMEDY)
+        self._has_logged_in = False
+        self._matches_profile = False
 
     @cached_property
     def login(self) -> Json:
-        """As the observer takes it; the password is in here."""
+        """The credentials and TLS settings to send to the observer. They include the password."""
         workload, account = self._workload, self._entry.account
         tls = {"tls": tls_of(workload, self._entry.tls)}
         if account is None:
@@ -48,122 +54,148 @@ class Members:
         return {**tls, "user": user, "password": password_of(workload, account.secret), "source": account.auth_source}
 
     def address(self, pod: Pod) -> str:
-        """With the port."""
+        """Return the member's address as "<IP>:<port>"."""
         return with_port(pod.ip, self._entry.port)
 
     def ask_all(
-        self, pods: Sequence[Pod], *commands: Json, database: str = "admin", within: float = _ASK_S
+        self, pods: Sequence[Pod], *commands: Json, database: str = "admin", within: float = _QUERY_TIMEOUT_S
     ) -> list[Json]:
-        """For each pod its `replies`, or an `error`."""
-        question = {
+        """Run the commands on all these pods. Return one result per pod, which has either "replies" or an "error"."""
+        request = {
             "hosts": [*map(self.address, pods)],
             "login": self.login,
             "database": database,
             "commands": commands,
         }
-        return list(self._workload.system.observer.ask_store("mongodb", "commands", question, within=within)["members"])
+        return list(self._workload.system.observer.ask_store("mongodb", "commands", request, within=within)["members"])
 
-    def ask(self, pod: Pod, *commands: Json, database: str = "admin", within: float = _ASK_S) -> Sequence[Json]:
-        """One member's replies, also its refusals. Raises Unknown if it is silent, AccessDenied if it forbids."""
-        (told,) = self.ask_all([pod], *commands, database=database, within=within)
-        if "error" in told:
-            raise Unknown(f"{pod.name} does not answer: {told['error']}")
-        self._demand_rights(pod, commands, told["replies"], database)
-        return list(told["replies"])
+    def ask(
+        self, pod: Pod, *commands: Json, database: str = "admin", within: float = _QUERY_TIMEOUT_S
+    ) -> Sequence[Json]:
+        """Run the commands on one member and return its replies, including those of failed commands.
+
+        Raise Unknown if the member does not respond, and AccessDenied if the account lacks a privilege.
+        """
+        (response,) = self.ask_all([pod], *commands, database=database, within=within)
+        if "error" in response:
+            raise Unknown(f"{pod.name} does not respond: {response['error']}")
+        self._require_authorized(pod, commands, response["replies"], database)
+        return list(response["replies"])
 
     def look(self) -> View:
-        """Asks all at once. Raises AccessDenied if holdfast is kept out, or the servers are not what it tests."""
+        """Query all members for their role, replication status and configuration.
+
+        Raise AccessDenied if holdfast cannot log in, or if the servers are unsupported or do not match the profile.
+        """
         pods = [pod for pod in self._workload.pods() if not pod.leaving]
-        silent = {pod.name: "it has no address" for pod in pods if not pod.ip}
-        asked, members, refusals = [pod for pod in pods if pod.ip], list[Member](), list[str]()
-        commands = ({"hello": 1}, {"replSetGetStatus": 1}, {"replSetGetConfig": 1}, _NO_OPERATION)
-        for pod, told in zip(asked, self.ask_all(asked, *commands), strict=True):
-            replies: Sequence[Json] = told.get("replies") or [told.get("hello", {}), {}, {}, {}]
-            hello, status, config, work = replies
+        errors = {pod.name: "it has no IP address" for pod in pods if not pod.ip}
+        pods_with_ip = [pod for pod in pods if pod.ip]
+        members: list[Member] = []
+        login_failures: list[str] = []
+        commands = ({"hello": 1}, {"replSetGetStatus": 1}, {"replSetGetConfig": 1}, _LOCK_STATUS_COMMAND)
+        for pod, response in zip(pods_with_ip, self.ask_all(pods_with_ip, *commands), strict=True):
+            replies: Sequence[Json] = response.get("replies") or [response.get("hello", {}), {}, {}, {}]
+            hello, status, config, lock_status = replies
             if hello.get("msg") == "isdbgrid":
-                raise self.denied(f"{pod.name} is a mongos, the router of a sharded cluster", _SHARDED)
-            if "wire version" in told.get("error", ""):
+                raise self.denied(f"{pod.name} is a mongos, the router of a sharded cluster", _SHARDED_REMEDY)
+            if "wire version" in response.get("error", ""):
                 raise self.denied(
-                    f"{pod.name}: {told['error']}", "Upgrade it: holdfast's client needs MongoDB 4.4 or later."
+                    f"{pod.name}: {response['error']}", "Upgrade it: holdfast's client needs MongoDB 4.4 or later."
                 )
             has_users = hello.get("isWritablePrimary") or hello.get("secondary")
-            if not hello.get("ok") or (has_users and "error" in told):
-                silent[pod.name] = told.get("error") or str(hello.get("errmsg"))
-                refusals += (
-                    [f"{pod.name} refuses the user {self.login.get('user')}: {told['error']}"] if has_users else []
-                )
+            if not hello.get("ok") or (has_users and "error" in response):
+                errors[pod.name] = response.get("error") or str(hello.get("errmsg"))
+                if has_users:
+                    login_failures.append(f"{pod.name} rejects the user {self.login.get('user')}: {response['error']}")
                 continue
             if has_users:
-                self._demand_rights(pod, commands, replies, "admin")
-                self._signed_in = True
-            members.append(Member(pod, hello, status, config.get("config", {}), bool(work.get("fsyncLock"))))
-        if refusals and not self._signed_in:  # else the account is right, and that member is in trouble
+                self._require_authorized(pod, commands, replies, "admin")
+                self._has_logged_in = True
+            members.append(Member(pod, hello, status, config.get("config", {}), bool(lock_status.get("fsyncLock"))))
+        if login_failures and not self._has_logged_in:  # once a login has worked, a failure means an unhealthy member
             remedy = "Correct `account` in the profile; `auth_source` is the database that defines the user."
-            raise self.denied(refusals[0], remedy)
-        self._access.judge(pods, silent)
-        return self._as_the_profile_says(View(members, silent))
+            raise self.denied(login_failures[0], remedy)
+        self._access.judge(pods, errors)
+        return self._check_against_profile(View(members, errors))
 
     def unreached(self, host: str, view: View) -> list[str]:
-        """Why the writer's address is of no use. Raises AccessDenied if it leads to a server that is no member."""
-        question = {
+        """Connect to the address that the writer will use. Return the error in a list, which is empty on success.
+
+        Raise AccessDenied if the address leads to a server that is not one of the members.
+        """
+        request = {
             "hosts": [host],
             "login": {"tls": self.login["tls"]},
             "database": "admin",
             "commands": [{"hello": 1}],
         }
-        (told,) = self._workload.system.observer.ask_store("mongodb", "commands", question, within=_ASK_S)["members"]
-        if "error" in told:
-            return [f"programs write to {host}, which does not answer from the observer's namespace: {told['error']}"]
-        if not view.silent and process_of(told["replies"][0]) not in [process_of(one.hello) for one in view.members]:
-            remedy = "Name a `service` that leads to it alone; in a replica set, each `host` must lead to its member."
-            raise self.denied(f"{host} leads to a server that is none of its pods", remedy)
+        (response,) = self._workload.system.observer.ask_store("mongodb", "commands", request, within=_QUERY_TIMEOUT_S)[
+            "members"
+        ]
+        if "error" in response:
+            return [f"clients write to {host}, which is unreachable from the observer's namespace: {response['error']}"]
+        member_processes = [process_of(member.hello) for member in view.members]
+        if not view.silent and process_of(response["replies"][0]) not in member_processes:
+            remedy = (
+                "Set `service` to a Service that selects only this database. "
+                "In a replica set, each member's `host` must resolve to that member."
+            )
+            raise self.denied(f"{host} leads to a server that is not one of this database's pods", remedy)
         return []
 
     def settings(self, pod: Pod) -> tuple[Json, Json]:
-        """Its default write concern, and its options. Raises AccessDenied if it belongs to a sharded cluster."""
-        default, started = self.ask(pod, {"getDefaultRWConcern": 1}, {"getCmdLineOpts": 1})
-        options = started.get("parsed", {})
+        """Return a member's default write concern and startup options. Raise AccessDenied in a sharded cluster."""
+        default_concern, command_line = self.ask(pod, {"getDefaultRWConcern": 1}, {"getCmdLineOpts": 1})
+        options = command_line.get("parsed", {})
         if role := options.get("sharding", {}).get("clusterRole"):
-            raise self.denied(f"{pod.name} is a {role} of a sharded cluster", _SHARDED)
-        return default, options
+            raise self.denied(f"{pod.name} is a {role} of a sharded cluster", _SHARDED_REMEDY)
+        return default_concern, options
 
     def lacks(self, pod: Pod, actions: Sequence[str], resources: Sequence[Json]) -> list[str]:
-        """Those actions that the account has on none of the resources. Nothing is tried out."""
+        """Return the `actions` that the account's privileges allow on none of the `resources`, without trying them."""
         (status,) = self.ask(pod, {"connectionStatus": 1, "showPrivileges": True})
-        granted = status["authInfo"].get("authenticatedUserPrivileges", ())
-        fitting = (one for one in granted if one["resource"] in (*resources, {"anyResource": True}))
-        own = {action for one in fitting for action in one["actions"]}
-        # Without an account the server checks nothing: else it would have refused `look`.
-        return [one for one in actions if one not in own] if self._entry.account and "anyAction" not in own else []
+        granted: set[str] = set()
+        for privilege in status["authInfo"].get("authenticatedUserPrivileges", ()):
+            if privilege["resource"] in (*resources, {"anyResource": True}):
+                granted.update(privilege["actions"])
+        # Without an account, access control must be off, or the server would have rejected the earlier queries.
+        if not self._entry.account or "anyAction" in granted:
+            return []
+        return [action for action in actions if action not in granted]
 
     def granting(self, role: str, database: str = "admin") -> str:
-        """The remedy for a missing role."""
+        """Return advice on how to grant a missing role to holdfast's account."""
         if not self._entry.account:
-            return "Name an account in the profile (`account`), with the roles clusterMonitor and readWrite."
+            return "Set `account` in the profile to a user with the roles clusterMonitor and readWrite."
         source, user = json.dumps(self.login["source"]), json.dumps(self.login["user"])
         return f'In mongosh: db.getSiblingDB({source}).grantRolesToUser({user}, [{{role: "{role}", db: "{database}"}}])'
 
-    def denied(self, seen: str, remedy: str) -> AccessDenied:
-        """The error that makes a scenario unknown."""
-        return access_denied(self._workload.name, seen, remedy)
+    def denied(self, observation: str, remedy: str) -> AccessDenied:
+        """Build the AccessDenied error for this database, which makes a scenario inconclusive."""
+        return access_denied(self._workload.name, observation, remedy)
 
-    def _demand_rights(self, pod: Pod, commands: Sequence[Json], replies: Sequence[Json], database: str) -> None:
+    def _require_authorized(self, pod: Pod, commands: Sequence[Json], replies: Sequence[Json], database: str) -> None:
+        """Raise AccessDenied if any of the replies says that its command was not authorized."""
         for command, reply in zip(commands, replies, strict=True):
             if reply.get("code") == _UNAUTHORIZED:
-                seen = f"{pod.name} does not allow {next(iter(command))} to {self.login.get('user', 'everybody')}"
-                raise self.denied(
-                    seen, self.granting("clusterMonitor" if database == "admin" else "readWrite", database)
-                )
+                user = self.login.get("user", "anonymous users")
+                command_name = next(iter(command))
+                role = "clusterMonitor" if database == "admin" else "readWrite"
+                observation = f"{pod.name} does not allow {user} to run {command_name}"
+                raise self.denied(observation, self.granting(role, database))
 
-    def _as_the_profile_says(self, view: View) -> View:
-        if self._agrees:  # later, a pod that has just gone would pass for a member that the profile lacks
+    def _check_against_profile(self, view: View) -> View:
+        """Return the view unchanged. Raise AccessDenied if the pods are unrelated servers, or only part of a set."""
+        if (
+            self._matches_profile
+        ):  # check only once: a pod that has just gone would look like a member that the profile omits
             return view
-        alone = {one.pod.name: one.leads and not one.host for one in view.members}
-        if len(alone) > 1 and all(alone.values()):
-            remedy = "An entry is one server or one replica set. Start them with `--replSet`, or name only one."
-            raise self.denied(f"{', '.join(alone)} are servers without a replica set, each with its own data", remedy)
-        if len(alone) >= self._entry.least and (strangers := view.strangers()):
-            remedy = "Name the workloads of all members with data under `statefulset`, and count them in `replicas`."
-            raise self.denied(f"the replica set has members that the profile lacks: {', '.join(strangers)}", remedy)
-        self._agrees = len(alone) >= self._entry.least and not view.silent
+        standalone = {member.pod.name: member.leads and not member.host for member in view.members}
+        if len(standalone) > 1 and all(standalone.values()):
+            remedy = "A profile entry is one server or one replica set. Start them with `--replSet`, or list only one."
+            raise self.denied(f"{', '.join(standalone)} are standalone servers, each with its own data", remedy)
+        if len(standalone) >= self._entry.least and (unlisted := view.strangers()):
+            remedy = "List the workloads of all data-bearing members under `statefulset`, and count them in `replicas`."
+            raise self.denied(f"the replica set has members that the profile lacks: {', '.join(unlisted)}", remedy)
+        self._matches_profile = len(standalone) >= self._entry.least and not view.silent
         return view

@@ -1,4 +1,4 @@
-"""MongoDB in a namespace: the workloads of each replica set, its arbiter, and the write concern of its applications."""
+"""Finds MongoDB in a namespace: the workloads and arbiter of each replica set, and its clients' write concern."""
 
 from __future__ import annotations
 
@@ -21,109 +21,165 @@ from holdfast.plugin.discovery import (
 from holdfast.stores.mongodb import rules
 
 _PORT = 27017
-_SERVERS = re.compile(r"^(mongo(db)?(-sharded)?|mongodb-(community|enterprise)-server|percona-server-mongodb)\s")
+_SERVER_IMAGES = re.compile(r"^(mongo(db)?(-sharded)?|mongodb-(community|enterprise)-server|percona-server-mongodb)\s")
 _SHARDED = re.compile(r"\A\S* mongos\b|\A\S*-sharded |--(shardsvr|configsvr|configdb)\b|^MONGODB_SHARDING_MODE=", re.M)
 _ARBITER = re.compile(r"-arb(iter)?$")  # of a workload's name, or its container's
-_BESIDE = re.compile(r"-(hidden|nv)$")  # members that never lead
+_NEVER_PRIMARY = re.compile(r"-(hidden|nv)$")  # workloads of hidden or non-voting members
 _TLS = re.compile(r"(tlsMode[ =]|^\s*mode:\s*)[\"']?requireTLS|sslMode[ =]requireSSL", re.M)
 _AUTH = re.compile(r"--(auth|keyFile)\b|authorization:\s*[\"']?enabled")
 _URI = re.compile(r"mongodb(?:\+srv)?://(?:\S*@)?([^\s/?]+)/?[^\s?]*\??([^\s\"']*)")
 # The variables of the user and the password: the official image, Bitnami's, Percona's operator.
-_ACCOUNTS = (
+_ADMIN_VARIABLES = (
     ("MONGO_INITDB_ROOT_USERNAME", "MONGO_INITDB_ROOT_PASSWORD"),
     ("MONGODB_ROOT_USER", "MONGODB_ROOT_PASSWORD"),
     ("MONGODB_DATABASE_ADMIN_USER", "MONGODB_DATABASE_ADMIN_PASSWORD"),
 )
-_MAKE_ACCOUNT = "make this account and its Secret, as stores.md says"
+_CREATE_ACCOUNT_COMMENT = "create this account and its Secret; see stores.md"
 
 
-def server_of(one: DeclaredWorkload) -> Json | None:
-    """MongoDB's own operator declares no port, and runs its agent first."""
-    named = next((its for its in one.containers if its["name"] == "mongod"), None)
-    server = named or one.server(_PORT, _SERVERS)
-    return server if server and "mongo" in program_of(server) else None  # others speak its protocol, too
+def server_of(workload: DeclaredWorkload) -> Json | None:
+    """Return the spec of the workload's container that runs MongoDB, or None if it has none."""
+    # MongoDB's own operator declares no port, and lists its agent's container first.
+    mongod = next((container for container in workload.containers if container["name"] == "mongod"), None)
+    server = mongod or workload.server(_PORT, _SERVER_IMAGES)
+    return server if server and "mongo" in program_of(server) else None  # other databases speak its protocol, too
 
 
 def databases(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    """Each server that is alone, and each replica set. An arbiter or a hidden member belongs to the nearest."""
-    servers = {one: its for one in workloads if (its := server_of(one))}
-    for one in [one for one, its in servers.items() if _SHARDED.search(one.text(its))]:
-        del servers[one]
-        yield Found("", one.name, "a part of a sharded MongoDB, which holdfast does not test", {}, covers=[one])
-    arbiters = [one for one, its in servers.items() if _ARBITER.search(one.name) or _ARBITER.search(its["name"])]
-    groups = {one: [one] for one in servers if one not in arbiters and not _BESIDE.search(one.name)}
-    for one in (one for one in servers if one not in groups):
-        named = [first for first in groups if one.name.rpartition("-")[0] == first.name]
-        if first := nearest(one, named or list(groups)):
-            groups[first].append(one)
+    """Yield each standalone MongoDB and each replica set among the workloads.
+
+    A workload of arbiters or hidden members is assigned to the most closely related replica set.
+    """
+    servers: dict[DeclaredWorkload, Json] = {}
+    arbiters: list[DeclaredWorkload] = []
+    for workload in workloads:
+        server = server_of(workload)
+        if not server:
+            continue
+        if _SHARDED.search(workload.text(server)):
+            description = "a part of a sharded MongoDB, which holdfast does not test"
+            yield Found("", workload.name, description, {}, covers=[workload])
+            continue
+        servers[workload] = server
+        if _ARBITER.search(workload.name) or _ARBITER.search(server["name"]):
+            arbiters.append(workload)
+
+    groups = {main: [main] for main in servers if main not in arbiters and not _NEVER_PRIMARY.search(main.name)}
+    for workload in servers:
+        if workload in groups:
+            continue
+        same_name = [main for main in groups if workload.name.rpartition("-")[0] == main.name]
+        if closest := nearest(workload, same_name or list(groups)):
+            groups[closest].append(workload)
         else:
-            yield Found("", one.name, "a member of a MongoDB whose primary is elsewhere", {}, covers=[one])
-    clients = [one for one in workloads if one not in servers]
-    for first, group in groups.items():
-        voting = [one for one in group if one in arbiters]
-        arbiter = (voting[0], servers[voting[0]]) if voting and voting[0].kind == "StatefulSet" else None
-        yield _found(merged([one for one in group if one not in voting]), servers[first], arbiter, clients)
+            yield Found("", workload.name, "a member of a MongoDB whose primary is elsewhere", {}, covers=[workload])
+
+    clients = [workload for workload in workloads if workload not in servers]
+    for main, group in groups.items():
+        group_arbiters = [workload for workload in group if workload in arbiters]
+        data_bearing = [workload for workload in group if workload not in arbiters]
+        arbiter = None
+        if group_arbiters and group_arbiters[0].kind == "StatefulSet":
+            arbiter = (group_arbiters[0], servers[group_arbiters[0]])
+        yield _describe_database(merged(data_bearing), servers[main], arbiter, clients)
 
 
-def _found(
-    one: DeclaredWorkload,
+def _describe_database(
+    workload: DeclaredWorkload,
     server: Json,
     arbiter: tuple[DeclaredWorkload, Json] | None,
     clients: Sequence[DeclaredWorkload],
 ) -> Found:
-    port, text = port_of(server, _PORT), one.text(server)
-    entry = {**one.entry(server, _PORT), **replace(one, others=()).reached(port), **one.volume(server)}
+    """Build the description, proposed profile entry and findings of one MongoDB.
+
+    `server` is its container, and `arbiter` is the arbiter's workload and container.
+    """
+    port = port_of(server, _PORT)
+    manifests = workload.text(server)
+    entry = {**workload.entry(server, _PORT), **replace(workload, others=()).reached(port), **workload.volume(server)}
     if "service" not in entry:
-        return Found("", one.name, "a MongoDB to which no Service leads", {}, covers=[one])
-    account, comment = _account(one, server)
-    named_by, concern = _write_concern(one, clients)
-    optional = {"account": account, "tls": bool(_TLS.search(text)), "write_concern": concern}
+        return Found("", workload.name, "a MongoDB without a Service", {}, covers=[workload])
+    account, comment = _propose_account(workload, server)
+    application, concern = _find_weakest_write_concern(workload, clients)
+    optional = {"account": account, "tls": bool(_TLS.search(manifests)), "write_concern": concern}
     entry |= {key: value for key, value in optional.items() if value}
-    what = f"a MongoDB replica set of {one.size} members" if one.size > 1 else "a single MongoDB, without failover"
+    if workload.size > 1:
+        description = f"a MongoDB replica set of {workload.size} members"
+    else:
+        description = "a single MongoDB, without failover"
+    covers = [workload]
+    arbiter_count = 0
     if arbiter:
-        entry["arbiter"], what = arbiter[0].entry(arbiter[1], _PORT), f"{what} and an arbiter"
-    arbiters = arbiter[0].size if arbiter else 0
-    risks = list(rules.check_manifests(one, server, arbiters, named_by, concern))
-    unseen = [] if concern else ["the applications' write concern: add `write_concern` if they name one"]
-    unseen += ["an account: no variable of its pods names one"] if comment == _MAKE_ACCOUNT else []
+        arbiter_workload, arbiter_container = arbiter
+        entry["arbiter"] = arbiter_workload.entry(arbiter_container, _PORT)
+        description += " and an arbiter"
+        covers.append(arbiter_workload)
+        arbiter_count = arbiter_workload.size
+    risks = list(rules.check_manifests(workload, server, arbiter_count, application, concern))
+    undetermined: list[str] = []
+    if not concern:
+        undetermined.append("the applications' write concern: add `write_concern` if they set one")
+    if comment == _CREATE_ACCOUNT_COMMENT:
+        undetermined.append("an account: none was found in the pods' environment variables")
     comments = {
         "account": comment,
-        "write_concern": f"as {named_by} names it",
-        "tls": "add `certificate` and `key` if it wants a client certificate",
+        "write_concern": f"from the connection string of {application}",
+        "tls": "add `certificate` and `key` if the server requires a client certificate",
     }
     comments = {key: value for key, value in comments.items() if key in entry}
-    covers = [one, *(arbiter or ())[:1]]
-    return Found("mongodb", one.name, what, entry, risks, unseen, comments, covers, one.shut_out(port))
+    return Found(
+        "mongodb", workload.name, description, entry, risks, undetermined, comments, covers, workload.shut_out(port)
+    )
 
 
-def _account(one: DeclaredWorkload, server: Json) -> tuple[dict[str, str], str]:
-    """The administrator's, and a remark on it; none where nothing suggests that the servers want one."""
-    sources = one.sources(server)
-    for user, password in _ACCOUNTS:
-        if secret := one.password(server, [password])[0]:
-            kept = sources.secrets.get(user)
-            name = {"user_from": kept} if kept else {"user": sources.settings.get(user) or "root"}
-            return {"secret": secret, **name}, "the administrator's; holdfast needs less, as stores.md says"
-    if _AUTH.search(one.text(server)) or one.owner:
-        return {"secret": "holdfast-mongodb/password", "user": "holdfast"}, _MAKE_ACCOUNT
+def _propose_account(workload: DeclaredWorkload, server: Json) -> tuple[dict[str, str], str]:
+    """Return a value for the profile's `account`, and a YAML comment for it. Prefer the administrator's account.
+
+    Both are empty if nothing suggests that the servers require a login.
+    """
+    sources = workload.sources(server)
+    for user, password in _ADMIN_VARIABLES:
+        if secret := workload.password(server, [password])[0]:
+            user_secret = sources.secrets.get(user)
+            name = {"user_from": user_secret} if user_secret else {"user": sources.settings.get(user) or "root"}
+            return {"secret": secret, **name}, "the administrator; holdfast needs fewer privileges, see stores.md"
+    if _AUTH.search(workload.text(server)) or workload.owner:
+        return {"secret": "holdfast-mongodb/password", "user": "holdfast"}, _CREATE_ACCOUNT_COMMENT
     return {}, ""
 
 
-def _write_concern(one: DeclaredWorkload, clients: Sequence[DeclaredWorkload]) -> tuple[str, dict[str, Any]]:
-    """The weakest in a connection string that names it, and whose that is. Those in Secrets are not read."""
-    own = {its["metadata"]["name"] for its in one.services}
-    found: list[tuple[str, dict[str, Any]]] = []
+def _find_weakest_write_concern(
+    workload: DeclaredWorkload, clients: Sequence[DeclaredWorkload]
+) -> tuple[str, dict[str, Any]]:
+    """Return the client with the weakest write concern in its connection string, and that concern.
+
+    Both are empty if none is found. Connection strings in Secrets are not read.
+    """
+    service_names = {service["metadata"]["name"] for service in workload.services}
+    concerns: list[tuple[str, dict[str, Any]]] = []
     for client in clients:
         for hosts, query in _URI.findall("\n".join(map(client.text, client.containers))):
-            if own.intersection(re.split(r"[.,:\"']", hosts)):
-                found.append((client.name, _concern(dict(parse_qsl(query.lower())))))
-    if not all(concern for _, concern in found):  # one takes the server's default, which may be as weak as w=1
-        found = [(name, concern) for name, concern in found if concern.get("w") == 1]
-    return min(found, key=lambda its: (str(its[1].get("w", "majority")), its[1].get("j", False)), default=("", {}))
+            if service_names.intersection(re.split(r"[.,:\"']", hosts)):
+                concerns.append((client.name, _parse_write_concern(dict(parse_qsl(query.lower())))))
+    if not all(concern for _, concern in concerns):  # a client uses the server's default, which may be as weak as w=1
+        concerns = [(name, concern) for name, concern in concerns if concern.get("w") == 1]
+    return min(concerns, key=lambda pair: _concern_strength(pair[1]), default=("", {}))
 
 
-def _concern(options: Mapping[str, str]) -> dict[str, Any]:
-    """With w=0 nothing is confirmed, so the nearest that can be measured is 1."""
-    w, journal = options.get("w", ""), options.get("journal", "")
-    concern: dict[str, Any] = {"w": min(max(int(w), 1), 50)} if w.isdecimal() else {"w": w} if w == "majority" else {}
-    return concern | ({"j": journal == "true"} if journal in ("true", "false") else {})
+def _concern_strength(concern: Mapping[str, Any]) -> tuple[str, bool]:
+    """Return a sort key that puts weaker write concerns first."""
+    return str(concern.get("w", "majority")), concern.get("j", False)
+
+
+def _parse_write_concern(options: Mapping[str, str]) -> dict[str, Any]:
+    """Convert the options of a connection string to the profile's `write_concern`."""
+    concern: dict[str, Any] = {}
+    w = options.get("w", "")
+    if w.isdecimal():
+        concern["w"] = min(max(int(w), 1), 50)  # w=0 confirms nothing, so 1 is the closest that can be measured
+    elif w == "majority":
+        concern["w"] = w
+    journal = options.get("journal", "")
+    if journal in ("true", "false"):
+        concern["j"] = journal == "true"
+    return concern

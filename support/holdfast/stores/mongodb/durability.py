@@ -1,4 +1,4 @@
-"""What a write concern is worth in one configuration of a replica set. No I/O."""
+"""Works out the effective write concern and the voting majority of a replica set, without I/O."""
 
 from __future__ import annotations
 
@@ -13,26 +13,27 @@ from holdfast.stores.mongodb.member import Json
 
 @dataclass(frozen=True, slots=True)
 class Durability:
-    """`config`: that of the replica set, empty without one. `default`: the reply to `getDefaultRWConcern`."""
+    """The settings that determine whether a confirmed write survives a failure."""
 
-    config: Json
-    default: Json
+    config: Json  # the replica set's configuration; empty for a standalone server
+    default: Json  # the reply to `getDefaultRWConcern`
     named: Json  # the write concern of the profile
     fills_in: bool = False  # whether a write that names only `j` gets the default's `w`; else it gets 1
 
     @property
     def concern(self) -> Json:
-        """The one that applies."""
-        old = self.config.get("settings", {}).get("getLastErrorDefaults", {})  # before MongoDB 5.0
-        usual = self.default.get("defaultWriteConcern") or old
-        return {"w": usual.get("w", 1) if self.fills_in else 1, **(self.named or usual)}
+        """The effective write concern: the one in the profile, or else the server's default."""
+        legacy_default = self.config.get("settings", {}).get("getLastErrorDefaults", {})  # before MongoDB 5.0
+        server_default = self.default.get("defaultWriteConcern") or legacy_default
+        return {"w": server_default.get("w", 1) if self.fills_in else 1, **(self.named or server_default)}
 
     @property
     def title(self) -> str:
-        """The concern, and whose it is."""
-        told = ", ".join(f"{key}: {self.concern[key]}" for key in ("w", "j") if key in self.concern)
-        told = told.replace("True", "true").replace("False", "false")
-        return f"the write concern {{{told}}} ({'from the profile' if self.named else 'the default of the server'})"
+        """A description of the effective write concern and its origin, for messages."""
+        options = ", ".join(f"{key}: {self.concern[key]}" for key in ("w", "j") if key in self.concern)
+        options = options.replace("True", "true").replace("False", "false")
+        origin = "from the profile" if self.named else "the default of the server"
+        return f"the write concern {{{options}}} ({origin})"
 
     @property
     def voters(self) -> list[Json]:
@@ -52,12 +53,15 @@ class Durability:
     # Released methods, which holdfast no longer calls.
 
     def losses(self) -> Iterator[Finding]:
+        """Yield the findings under which a confirmed write can be lost."""
         yield from _rules().detect_write_loss(self)
 
     def weak_default(self) -> Iterator[Finding]:
+        """Yield a finding if the profile's write concern is safe, but the server's default is not."""
         yield from _rules().detect_weak_default(self)
 
     def stalls(self) -> Iterator[Finding]:
+        """Yield the findings under which losing one member stops all writes."""
         yield from _rules().detect_stalls(self)
 
 

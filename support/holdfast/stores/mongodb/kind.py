@@ -1,4 +1,4 @@
-"""MongoDB as a kind of store."""
+"""Registers MongoDB as a store technology."""
 
 from __future__ import annotations
 

@@ -23,41 +23,41 @@ class Member:
 
     @property
     def host(self) -> str:
-        """Its name and port in the replica set; empty when it is in none."""
+        """The member's "<host>:<port>" in the replica set, or an empty string if it is not in one."""
         return str(self.hello.get("me", ""))
 
     @property
     def leads(self) -> bool:
-        """Also true of a server without a replica set."""
+        """Whether the member is a writable primary or a standalone server."""
         return bool(self.hello.get("isWritablePrimary"))
 
     @property
     def applied(self) -> tuple[int, int, int]:
-        """Term, second and number of its latest write."""
+        """The optime of the member's latest write, as (term, seconds, increment)."""
         latest = self.hello.get("lastWrite", {}).get("opTime", {"t": 0, "ts": (0, 0)})
         return (latest["t"], *latest["ts"])
 
     @property
     def own(self) -> Json:
-        """Its entry in the configuration."""
-        return next((one for one in self.config.get("members", ()) if one["host"] == self.host), {})
+        """The member's entry in the replica set configuration, or an empty mapping."""
+        return next((entry for entry in self.config.get("members", ()) if entry["host"] == self.host), {})
 
     @property
     def keeps_up(self) -> bool:
-        """Whether it is meant to have every write at once."""
+        """Whether the member should have every write promptly, unlike an arbiter or a delayed member."""
         return not (self.hello.get("arbiterOnly") or delay_of(self.own))
 
     @property
     def set_id(self) -> str:
-        """Two sets that were founded apart differ in this, even under one name."""
+        """The replica set's unique id. Sets that were initiated separately differ in it, even if they share a name."""
         return str(self.config.get("settings", {}).get("replicaSetId", ""))
 
 
 def process_of(hello: Json) -> str:
-    """What tells a server's process from every other, also from its own successor."""
+    """Return the unique id of the server process from its `hello` reply. It changes with every restart."""
     return str(hello.get("topologyVersion", {}).get("processId", ""))
 
 
 def delay_of(entry: Json) -> int:
-    """The seconds by which a member of the configuration stays behind on purpose."""
+    """Return the replication delay, in seconds, in a member's entry of the replica set configuration."""
     return int(entry.get("secondaryDelaySecs") or entry.get("slaveDelay") or 0)

@@ -13,91 +13,106 @@ from pymongo.errors import PyMongoError, ServerSelectionTimeoutError, WaitQueueT
 from holdfast.plugin.probe import LedgerProbe, Result
 from holdfast.stores.mongodb.queries import Client, Json, client_of, let_go, words_of
 
-# Seconds for a connection, for the write concern, and for all. For half a minute after a primary hangs, its successor
-# learns only by heartbeats who has a write: each then takes up to two seconds, which is slow but no outage.
-_REACH_S, _CONFIRM_S, _WITHIN_S = 1.0, 3.0, 5.0
-_HEARTBEAT_MS = 500  # as often as a driver asks while it knows no primary
-_CONNECTIONS = 100  # to each member, as drivers have it: enough for the steady attempts, however slow they are
-_BUSY = 10  # attempts under way, from which on no extra one is made: each costs the primary a thread
-_NOT_PRIMARY = 10107  # NotWritablePrimary, which is said before anything is written
+_CONNECT_TIMEOUT_S = 1.0
+# For half a minute after a primary hangs, its successor learns only from heartbeats which members have a write.
+# Each write then takes up to two seconds, which is slow but not an outage.
+_WRITE_CONCERN_TIMEOUT_S = 3.0
+_ATTEMPT_TIMEOUT_S = 5.0
+_HEARTBEAT_MS = 500  # as often as a driver polls while it knows no primary
+_POOL_SIZE = 100  # per member, the drivers' default: enough for the scheduled attempts, however slow they are
+_MAX_IN_FLIGHT_FOR_EXTRAS = 10  # each write in flight occupies a thread on the primary
+_NOT_PRIMARY = 10107  # NotWritablePrimary, which is returned before anything is written
 
 
 class MongoProbe(LedgerProbe):
-    """Inserts one document at the primary, on connections that it keeps, as an application does.
+    """Inserts one document per attempt on the primary, over pooled connections, as an application does.
 
-    Each member has a client of its own. One for the whole set would take the members' names from their configuration,
-    where they may be too short for another namespace.
+    Each member has its own client. A client for the whole set would take the host names from the replica set
+    configuration, and those may not resolve from another namespace.
     """
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, _WITHIN_S)
-        self._database, self._collection, self._concern = spec["database"], spec["collection"], spec["concern"]
-        self._share = self.within / _WITHIN_S
-        reach = int(_REACH_S * self._share * 1000)
-        pool = {"maxPoolSize": _CONNECTIONS, "waitQueueTimeoutMS": reach, "serverSelectionTimeoutMS": reach}
-        self._members: dict[str, Client] = {
-            name: client_of(host, spec["login"], self.within - _REACH_S, heartbeatFrequencyMS=_HEARTBEAT_MS, **pool)
+        super().__init__(spec, _ATTEMPT_TIMEOUT_S)
+        self._database = spec["database"]
+        self._collection = spec["collection"]
+        self._concern = spec["concern"]
+        self._timeout_scale = self.within / _ATTEMPT_TIMEOUT_S
+        connect_ms = int(_CONNECT_TIMEOUT_S * self._timeout_scale * 1000)
+        pool = {"maxPoolSize": _POOL_SIZE, "waitQueueTimeoutMS": connect_ms, "serverSelectionTimeoutMS": connect_ms}
+        self._clients: dict[str, Client] = {
+            name: client_of(
+                host, spec["login"], self.within - _CONNECT_TIMEOUT_S, heartbeatFrequencyMS=_HEARTBEAT_MS, **pool
+            )
             for name, host in spec["members"].items()
         }
-        self._election = ObjectId(b"\0" * 12)  # the latest that was seen
-        self._under_way = 0
+        self._latest_election_id = ObjectId(b"\0" * 12)
+        self._in_flight = 0
 
     async def prepare(self) -> None:
-        """Starts to watch the members and signs in. What goes wrong there, the attempts will tell."""
-        pings = (client.admin.command("ping") for client in self._members.values())
+        """Connect and log in to every member. Errors are ignored here, because the attempts will report them."""
+        pings = (client.admin.command("ping") for client in self._clients.values())
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(asyncio.gather(*pings, return_exceptions=True), self.within)
 
     async def attempt(self, seq: int) -> Result:
-        """ok: the write concern was met. fail: nothing was written. info: anything else, also a WriteConcernError."""
-        if (member := self._primary()) is None:
+        """Insert the document with sequence number `seq`.
+
+        The outcome is "ok" if the write concern was met, "fail" if nothing was written, and otherwise "info" (unknown).
+        """
+        if (member := self._select_primary()) is None:
             return Result("fail", "no member is the primary")
         insert = {
             "insert": self._collection,
             "documents": [{"writer": self.name, "seq": seq, "note": str(self.note(seq))}],
-            # Else the server would keep a thread for each write whose concern cannot be met, long after we have left.
-            "maxTimeMS": int(_CONFIRM_S * self._share * 1000),
-            **({"writeConcern": self._concern} if self._concern else {}),
+            # Otherwise each write whose concern cannot be met would hold a server thread long after the client left.
+            "maxTimeMS": int(_WRITE_CONCERN_TIMEOUT_S * self._timeout_scale * 1000),
         }
-        self._under_way += 1
+        if self._concern:
+            insert["writeConcern"] = self._concern
+        self._in_flight += 1
         try:
             async with asyncio.timeout(self.within):
-                reply = await self._members[member][self._database].command(insert, check=False)
+                reply = await self._clients[member][self._database].command(insert, check=False)
         except (ServerSelectionTimeoutError, WaitQueueTimeoutError) as error:
             return Result("fail", words_of(error))
         except (PyMongoError, OSError) as error:
             return Result("info", words_of(error))
         finally:
-            self._under_way -= 1
+            self._in_flight -= 1
         return result_of(reply, member)
 
     async def extra(self, seq: int) -> Result:
-        return Result("unsent") if self._under_way >= _BUSY else await self.attempt(seq)
+        """Make an attempt in addition to the scheduled ones, unless too many writes are already in flight."""
+        return Result("unsent") if self._in_flight >= _MAX_IN_FLIGHT_FOR_EXTRAS else await self.attempt(seq)
 
-    def _primary(self) -> str | None:
-        """As drivers choose: the member that says so by the latest election, and never again one by an earlier."""
-        if len(self._members) == 1:
-            return next(iter(self._members))
-        elected = {
-            one.election_id: name
-            for name, client in self._members.items()
-            for one in client.topology_description.known_servers
-            if one.is_writable and one.election_id
-        }
-        self._election = max([self._election, *elected])
-        return elected.get(self._election)
+    def _select_primary(self) -> str | None:
+        """Return the name of the member to write to, or None if there is no primary.
+
+        Like a driver, follow the latest election, and never go back to the winner of an earlier one.
+        """
+        if len(self._clients) == 1:
+            return next(iter(self._clients))
+        elected: dict[ObjectId, str] = {}
+        for name, client in self._clients.items():
+            for server in client.topology_description.known_servers:
+                if server.is_writable and server.election_id:
+                    elected[server.election_id] = name
+        self._latest_election_id = max([self._latest_election_id, *elected])
+        return elected.get(self._latest_election_id)
 
     def close(self) -> None:
-        for client in self._members.values():
+        for client in self._clients.values():
             let_go(client)
 
 
 def result_of(reply: Json, member: str) -> Result:
-    """What the reply to an insert means."""
+    """Classify a member's reply to an insert as confirmed ("ok"), rejected ("fail") or unknown ("info")."""
     if unmet := reply.get("writeConcernError"):  # the primary has the write, and may or may not keep it
         return Result("info", f"the write concern was not met: {unmet.get('errmsg')}")
-    if refusal := next(iter(reply.get("writeErrors", ())), None if reply.get("ok") else reply):
-        return Result("fail" if refusal.get("code") == _NOT_PRIMARY else "info", str(refusal.get("errmsg")))
+    command_error = None if reply.get("ok") else reply
+    error = next(iter(reply.get("writeErrors", ())), command_error)
+    if error:
+        return Result("fail" if error.get("code") == _NOT_PRIMARY else "info", str(error.get("errmsg")))
     term = reply.get("opTime", {}).get("t")  # a server without a replica set has none
     return Result("ok", answered_by=member, timeline=f"{term:08X}" if term else "")
 

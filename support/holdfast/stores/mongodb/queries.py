@@ -1,4 +1,4 @@
-"""Questions to the members of a MongoDB. They run in the observer, each on a new connection."""
+"""Queries to MongoDB members. They run in the observer, each on a new connection."""
 
 from __future__ import annotations
 
@@ -15,97 +15,117 @@ from holdfast.plugin.probe import certificate_file
 
 Json = dict[str, Any]
 Client = AsyncMongoClient[Json]
-_BATCH = 500  # documents that are decoded at once: the probes of other runs wait meanwhile
-_SPARE_S = 0.3  # seconds by which the driver gives up earlier, since its error says more than ours
-_NOT_THERE = 26  # NamespaceNotFound, an error before MongoDB 7.0
-_SIGN_IN_FAILED = 18
-_closing: set[asyncio.Task[None]] = set()
+_BATCH_SIZE = 500  # decoding a batch blocks the probes of other runs
+_DRIVER_TIMEOUT_MARGIN_S = 0.3  # the driver should time out first, because its error is more informative
+_NAMESPACE_NOT_FOUND = 26  # dropping a missing collection is an error before MongoDB 7.0
+_AUTHENTICATION_FAILED = 18
+_closing_tasks: set[asyncio.Task[None]] = set()
 
 
 def client_of(host: str, login: Mapping[str, Any], within: float, **options: Any) -> Client:
-    """A client of this very member, without retries. `host` has the port. Nothing connects before its first use."""
+    """Return a client that connects lazily and directly to the member at "<host>:<port>", and never retries."""
     if login.get("user"):
         options |= {"username": login["user"], "password": login["password"], "authSource": login["source"]}
     if (tls := login.get("tls")) is not None:  # pods are reached by their addresses, which no certificate names
         options |= {"tls": True, "tlsInsecure": True, "tlsCertificateKeyFile": certificate_file(tls) or None}
-    limits = dict.fromkeys(("serverSelectionTimeoutMS", "connectTimeoutMS", "socketTimeoutMS"), int(within * 1000))
-    once = {"retryWrites": False, "retryReads": False}
-    return AsyncMongoClient(host, directConnection=True, appname="holdfast", **{**limits, **once, **options})
+    timeouts = dict.fromkeys(("serverSelectionTimeoutMS", "connectTimeoutMS", "socketTimeoutMS"), int(within * 1000))
+    no_retries = {"retryWrites": False, "retryReads": False}
+    return AsyncMongoClient(host, directConnection=True, appname="holdfast", **{**timeouts, **no_retries, **options})
 
 
 def let_go(client: Client) -> None:
-    """Closes it in the background: that sends a command, which a member that hangs does not answer."""
-    _closing.add(task := asyncio.get_running_loop().create_task(client.close()))
-    task.add_done_callback(_closing.discard)
+    """Close a client in the background, because closing sends a command that a hung member would not respond to."""
+    task = asyncio.get_running_loop().create_task(client.close())
+    _closing_tasks.add(task)
+    task.add_done_callback(_closing_tasks.discard)
 
 
 def words_of(error: BaseException) -> str:
-    """An error without the driver's appendix, which has the whole reply and the state of its topology."""
+    """Return an error's message without the full reply and the topology description that PyMongo appends."""
     text = str(error).partition(", full error:")[0].partition(" (configured timeouts")[0].partition(", Timeout:")[0]
-    return text or "time is over"
+    return text or "timed out"
 
 
-async def commands(question: Mapping[str, Any], within: float) -> Json:
-    """Sends the same `commands` to all `hosts` at once. Each has its `replies`, also refusals, or else an `error`."""
+async def commands(request: Mapping[str, Any], within: float) -> Json:
+    """Run the request's `commands` on all its `hosts` concurrently.
 
-    async def send(client: Client) -> Json:
-        database = client[question["database"]]
-        replies = [await database.command(dict(one), check=False) for one in question["commands"]]
-        return {"replies": json.loads(json.dumps(replies, default=_plain))}
+    Return one result per host under "members". It has the "replies", including failed ones, or else an "error".
+    """
 
-    async def member(host: str) -> Json:
-        told = await _asked(host, question["login"], within, send)
-        if told.get("code"):  # an arbiter has no users, nor has a member before its first sync; both say what they are
-            hello = await _asked(host, {"tls": question["login"].get("tls")}, within, _hello)
-            return {**told, **hello}
-        return told
+    async def run_commands(client: Client) -> Json:
+        database = client[request["database"]]
+        replies = [await database.command(dict(command), check=False) for command in request["commands"]]
+        return {"replies": json.loads(json.dumps(replies, default=_bson_to_json))}
 
-    return {"members": await asyncio.gather(*map(member, question["hosts"]))}
+    async def query_member(host: str) -> Json:
+        response = await _run_on_member(host, request["login"], within, run_commands)
+        # An arbiter has no users, nor has a member before its initial sync. `hello` shows their role without a login.
+        if response.get("code"):
+            hello = await _run_on_member(host, {"tls": request["login"].get("tls")}, within, _run_hello)
+            return {**response, **hello}
+        return response
 
-
-async def notes(question: Mapping[str, Any], within: float) -> Json:
-    """What one member has in a collection of holdfast's, whatever its role."""
-
-    async def read(client: Client) -> Json:
-        database = client.get_database(question["database"], read_preference=ReadPreference.NEAREST)
-        found = database[question["collection"]].find({}, {"_id": False}, batch_size=_BATCH)
-        return {"notes": [[one.get("writer"), one.get("seq"), one.get("note")] async for one in found]}
-
-    return await _asked(question["host"], question["login"], within, read)
+    return {"members": await asyncio.gather(*map(query_member, request["hosts"]))}
 
 
-async def drop(question: Mapping[str, Any], within: float) -> Json:
-    """Drops a collection of holdfast's at whichever of the `hosts` leads. An `error` unless it is gone for good."""
+async def notes(request: Mapping[str, Any], within: float) -> Json:
+    """Read a test collection from one member, whatever its role. Return [writer, seq, note] lists under "notes"."""
+
+    async def read_documents(client: Client) -> Json:
+        database = client.get_database(request["database"], read_preference=ReadPreference.NEAREST)
+        cursor = database[request["collection"]].find({}, {"_id": False}, batch_size=_BATCH_SIZE)
+        return {
+            "notes": [[document.get("writer"), document.get("seq"), document.get("note")] async for document in cursor]
+        }
+
+    return await _run_on_member(request["host"], request["login"], within, read_documents)
+
+
+async def drop(request: Mapping[str, Any], within: float) -> Json:
+    """Drop a test collection on whichever of the `hosts` is the primary. Return an "error" unless it is gone."""
     concern = {"w": "majority", "wtimeout": int(within * 1000 / 2)}
-    told = await commands({**question, "commands": [{"drop": question["collection"], "writeConcern": concern}]}, within)
-    replies = [one["replies"][0] if "replies" in one else {"errmsg": one["error"]} for one in told["members"]]
-    replies = [one.get("writeConcernError", one) for one in replies]
-    is_gone = any(one.get("ok") or one.get("code") == _NOT_THERE for one in replies)
-    return {} if is_gone else {"error": "; ".join(str(one.get("errmsg")) for one in replies) or "there is no member"}
+    response = await commands(
+        {**request, "commands": [{"drop": request["collection"], "writeConcern": concern}]}, within
+    )
+    replies: list[Json] = []
+    for member in response["members"]:
+        reply = member["replies"][0] if "replies" in member else {"errmsg": member["error"]}
+        replies.append(reply.get("writeConcernError", reply))
+    if any(reply.get("ok") or reply.get("code") == _NAMESPACE_NOT_FOUND for reply in replies):
+        return {}
+    return {"error": "; ".join(str(reply.get("errmsg")) for reply in replies) or "there is no member"}
 
 
-async def _hello(client: Client) -> Json:
-    return {"hello": json.loads(json.dumps(await client.admin.command("hello"), default=_plain))}
+async def _run_hello(client: Client) -> Json:
+    """Run MongoDB's `hello` command, which reports the member's role, and return its reply under "hello"."""
+    return {"hello": json.loads(json.dumps(await client.admin.command("hello"), default=_bson_to_json))}
 
 
-async def _asked(host: str, login: Mapping[str, Any], within: float, ask: Callable[[Client], Awaitable[Json]]) -> Json:
-    client = client_of(host, login, within - _SPARE_S, serverMonitoringMode="poll")
+async def _run_on_member(
+    host: str, login: Mapping[str, Any], within: float, query: Callable[[Client], Awaitable[Json]]
+) -> Json:
+    """Run `query` with a new client for `host`. Return its result, or the "error" and its "code" if it fails."""
+    client = client_of(host, login, within - _DRIVER_TIMEOUT_MARGIN_S, serverMonitoringMode="poll")
     try:
-        return await asyncio.wait_for(ask(client), within)
+        return await asyncio.wait_for(query(client), within)
     except (PyMongoError, OSError) as error:  # TimeoutError is an OSError
         # The driver keeps trying to connect, and only its monitor knows what happened to the last try.
-        causes = (one.error for one in client.topology_description.server_descriptions().values() if one.error)
+        causes = (server.error for server in client.topology_description.server_descriptions().values() if server.error)
         return {
             "error": words_of(next(causes, error)),
             "code": error.code if isinstance(error, OperationFailure) else 0,
         }
     except ValueError as error:  # SASLprep, which does not quote the password
-        return {"error": f"{error}; does its Secret end with a newline?", "code": _SIGN_IN_FAILED}
+        return {
+            "error": f"{error}; does the password in the Secret end with a newline?",
+            "code": _AUTHENTICATION_FAILED,
+        }
     finally:
         let_go(client)
 
 
-def _plain(value: object) -> object:
+def _bson_to_json(value: object) -> object:
+    """Convert a BSON value that JSON lacks: a Timestamp to [seconds, increment], and anything else to a string."""
     return [value.time, value.inc] if isinstance(value, Timestamp) else str(value)
 
 

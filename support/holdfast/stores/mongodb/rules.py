@@ -14,10 +14,10 @@ from holdfast.plugin.discovery import rules as general
 from holdfast.stores.mongodb.durability import Durability
 from holdfast.stores.mongodb.member import Json, Member, delay_of
 
-_OF_A_SET = PromisesAtRisk(
+_REPLICA_SET_AT_RISK = PromisesAtRisk(
     spare=(), readiness=("DB-109",), budget=("DB-109",), machines=("DB-103",), volume=("DB-104",)
 )
-_ALONE = PromisesAtRisk(spare=(), readiness=("DB-110",), budget=(), machines=(), volume=("DB-110",))
+_STANDALONE_AT_RISK = PromisesAtRisk(spare=(), readiness=("DB-110",), budget=(), machines=(), volume=("DB-110",))
 _REMOVE_ARBITER = (
     "If you replace an arbiter, add the new member first, and remove the arbiter from the replica set with "
     "`rs.remove()` before you delete its pod. A Helm chart leaves its vote behind."
@@ -29,18 +29,19 @@ def check_manifests(
 ) -> Iterator[Finding]:
     """Yield the findings in the manifests. `concern` is the weakest write concern, which `application` uses."""
     is_replicated = workload.size > 1
-    yield from workload.risks(dict(server), _OF_A_SET if is_replicated else _ALONE)
+    yield from workload.risks(dict(server), _REPLICA_SET_AT_RISK if is_replicated else _STANDALONE_AT_RISK)
     yield from _detect_too_few_members(workload.size, arbiters)
     if is_replicated and concern.get("w") == 1:
         yield WEAK_CONCERN.found(
             f"{application} has its writes confirmed by the primary alone (w=1 or 0), "
-            "and a failover rolls the last back"
+            "and a failover can roll back the latest ones"
         )
     if flag := re.search(r"--nojournal\b|--storageEngine[ =]inMemory", workload.text(dict(server))):
-        yield NO_JOURNAL.found(f"it keeps no journal ({flag[0]})", _data_promises(workload.size))
+        yield NO_JOURNAL.found(f"journaling is off ({flag[0]})", _data_promises(workload.size))
 
 
 def _data_promises(members_with_data: int) -> tuple[str, ...]:
+    """Return the ids of the promises that data loss would break, for a replica set or for a single server."""
     return ("DB-104",) if members_with_data > 1 else ("DB-110",)
 
 
@@ -50,8 +51,8 @@ WEAK_CONCERN = Rule(
     "mongodb-weak-write-concern",
     summary="`w` is below a majority, or custom; with an arbiter the default is 1",
     fix="Write with `w=majority`: in the application's connection string and in the profile (`write_concern`), or as "
-    "the default, by the command `setDefaultRWConcern`. "
-    "In a set with an arbiter, replace that by a member with data first: else writes stop whenever one is down. "
+    "the default, with the command `setDefaultRWConcern`. "
+    "If the set has an arbiter, first replace it with a data-bearing member, or writes will stop whenever one is down. "
     f"{_REMOVE_ARBITER}",
     promises=("DB-104", "DB-108"),
     explains=("DB-104", "DB-108"),
@@ -88,10 +89,10 @@ def detect_write_loss(durability: Durability) -> Iterator[Finding]:
     if len(members) > 1 and w != "majority":
         voteless = sum(not member.get("votes", 1) for member in members)
         if isinstance(w, str):
-            text = f"{durability.title} is a custom one, which holdfast cannot tell to include a majority"
+            text = f"{durability.title} is a custom one, and holdfast cannot verify that it includes a majority"
             yield WEAK_CONCERN.found(text)
         elif w - voteless < min(durability.majority, len(members) - voteless):
-            text = f"{durability.title} confirms writes that no majority has, and a failover rolls those back"
+            text = f"{durability.title} confirms writes before a majority has them, so a failover can roll them back"
             yield WEAK_CONCERN.found(text)
             return  # the fix, `majority`, implies the journal
     journal_is_implied = w == "majority" and durability.config.get("writeConcernMajorityJournalDefault", True)
@@ -103,26 +104,26 @@ def detect_write_loss(durability: Durability) -> Iterator[Finding]:
 
 
 def detect_weak_default(durability: Durability) -> Iterator[Finding]:
-    """Check the server's default if the profile's write concern is safe, because other applications may rely on it."""
+    """Report an unsafe default write concern when the profile's is safe, since other applications may rely on it."""
     if not durability.named or not durability.default.get("ok") or list(detect_write_loss(durability)):
         return
     for finding in detect_write_loss(replace(durability, named={})):
         if finding.rule is WEAK_CONCERN:
-            yield WEAK_DEFAULT.found(f"for an application that names none, {finding.text}")
+            yield WEAK_DEFAULT.found(f"for an application that sets no write concern, {finding.text}")
 
 
 def detect_no_journal(pod: str, storage: Json, promises: Sequence[str]) -> Iterator[Finding]:
-    """Check the `storage` options of a running member."""
+    """Report a running member whose `storage` options turn off journaling."""
     if storage.get("engine") == "inMemory" or storage.get("journal", {}).get("enabled") is False:
-        yield NO_JOURNAL.found(f"{pod} keeps no journal", promises)
+        yield NO_JOURNAL.found(f"journaling is off on {pod}", promises)
 
 
-# --- Writes that stop with one member ---
+# --- Writes that stop when one member is down ---
 
 NEEDS_EVERY_MEMBER = Rule(
     "mongodb-writes-need-every-member",
-    summary="such as `majority` with two members and an arbiter",
-    fix="Run three voting members with data, none of them delayed, in the place of an arbiter; "
+    summary="writes wait for every data-bearing member, as with `majority`, two members and an arbiter",
+    fix="Run three voting members with data, none of them delayed, instead of using an arbiter; "
     f"write with `w=majority`. {_REMOVE_ARBITER}",
     explains=("DB-107", "DB-102", "DB-103", "DB-108", "DB-109"),
     chart_values={
@@ -153,26 +154,27 @@ def detect_stalls(durability: Durability) -> Iterator[Finding]:
         needed = min(durability.majority, sum(member in voters for member in members))
     if isinstance(needed, int) and needed >= max(2, len(confirming)):
         text = (
-            "no majority of members with data is left when one is lost: "
+            "writes stop when one data-bearing member is lost: "
             f"{durability.title} waits for {needed} members, and {len(confirming)} can confirm"
         )
         if len(durability.config["members"]) > len(members):
             text += "; an arbiter has no data"
         yield NEEDS_EVERY_MEMBER.found(text, ("DB-102", "DB-103", "DB-107"))
     if len(voters) - 1 < durability.majority:
-        text = f"the replica set has {len(voters)} votes, so no primary is elected without one of them"
+        text = f"the replica set has only {len(voters)} votes, so it cannot elect a primary if one voter is down"
         yield NO_ELECTION.found(text, ("DB-102", "DB-103"))
     elif sum(member.get("priority", 1) > 0 for member in members) < 2:
-        yield NO_ELECTION.found("only one member has a priority above 0, so none may take over", ("DB-103",))
+        yield NO_ELECTION.found("only one member has a priority above 0, so no other can take over", ("DB-103",))
 
 
 def _detect_too_few_members(with_data: int, arbiters: int) -> Iterator[Finding]:
+    """Report if these numbers of data-bearing members and arbiters cannot accept writes while one member is down."""
     if with_data == 1:
-        yield general.NO_FAILOVER.found("nothing fails it over: writes stop until it is back", ("DB-102",))
+        yield general.NO_FAILOVER.found("there is no automatic failover: writes stop until it is back", ("DB-102",))
     elif with_data + arbiters == 2:
-        yield NO_ELECTION.found("two members cannot elect a primary when one is away", ("DB-102", "DB-103"))
+        yield NO_ELECTION.found("two members cannot elect a primary when one is down", ("DB-102", "DB-103"))
     elif with_data - 1 <= (with_data + arbiters) // 2:
-        text = f"of {with_data} members with data none may be away for a majority of writes: an arbiter stores none"
+        text = f"majority writes need all {with_data} data-bearing members, because an arbiter stores no data"
         yield NEEDS_EVERY_MEMBER.found(text, ("DB-102", "DB-107"))
 
 
@@ -180,7 +182,7 @@ def _detect_too_few_members(with_data: int, arbiters: int) -> Iterator[Finding]:
 
 SECOND_SET = Rule(
     "mongodb-second-replica-set",
-    summary="a pod has founded a set of its own",
+    summary="a pod has initiated a separate replica set",
     fix="Save the data of each side first. Then empty the data directory of the stray member and add it with "
     "`rs.add()`; change its start script so that it runs `rs.initiate()` only when no other member has a "
     "replica set.",
@@ -198,8 +200,8 @@ VOTER_WITHOUT_POD = Rule(
 )
 CHAINED = Rule(
     "mongodb-chained-replication",
-    summary="a secondary copies another",
-    fix="Set `settings.chainingAllowed` to false by `rs.reconfig()`, so that every secondary copies the primary.",
+    summary="a secondary replicates from another secondary",
+    fix="Set `settings.chainingAllowed` to false with `rs.reconfig()`, so that all secondaries sync from the primary.",
     promises=("DB-107",),
 )
 
@@ -219,13 +221,13 @@ def detect_second_set(members: Sequence[Member]) -> Iterator[Finding]:
 
 
 def detect_voters_without_pod(members: Sequence[Member], reporter: Member) -> Iterator[Finding]:
-    """Report each voter that the `reporter` cannot reach, and that is none of the store's pods."""
+    """Report each voting member that `reporter` cannot reach and that has no running pod."""
     pod_hosts = {member.host for member in members}
     voters = {entry["host"] for entry in reporter.config.get("members", ()) if entry.get("votes", 1)}
     for entry in reporter.status.get("members", ()):
         host = entry["name"]
         if host in voters and host not in pod_hosts and entry.get("health") == 0:
-            text = f"{host} has one of {len(voters)} votes, but is unreachable and none of the running pods"
+            text = f"{host} has one of {len(voters)} votes, but is unreachable and has no running pod"
             yield VOTER_WITHOUT_POD.found(text, passing=True)
 
 
@@ -235,5 +237,5 @@ def detect_chains(members: Sequence[Member], primary: Member) -> Iterator[Findin
     for member in members:
         source = member.status.get("syncSourceHost")
         if member.own.get("votes") and source in pods_by_host and source != primary.host:
-            text = f"{member.pod.name} copies the secondary {pods_by_host[source]}, and stalls when that hangs"
+            text = f"{member.pod.name} syncs from the secondary {pods_by_host[source]}, and stalls if that one hangs"
             yield CHAINED.found(text)

@@ -1,4 +1,4 @@
-"""What a profile says of a MongoDB."""
+"""The profile keys for a MongoDB server or replica set."""
 
 from __future__ import annotations
 
@@ -23,21 +23,22 @@ class MongoAccount(Section):
     user: str = ""
     """the user name"""
     user_from: SecretKeyOrEmpty = ""
-    """<secret>/<key> of the user name, in the place of `user`"""
+    """<secret>/<key> of the user name, instead of `user`"""
     secret: Credential = Field(min_length=1)
     """<secret>/<key> of the password, or env:<VARIABLE> of the server's container"""
     auth_source: str = Field("admin", min_length=1)
     """the database in which the user is defined, as `authSource` of a connection string"""
 
     @model_validator(mode="after")
-    def _has_one_name(self) -> Self:
+    def _require_one_user_key(self) -> Self:
+        """Require exactly one of `user` and `user_from`."""
         if bool(self.user) == bool(self.user_from):
-            raise ValueError("name one of user, user_from")
+            raise ValueError("set exactly one of `user` and `user_from`")
         return self
 
 
 class WriteConcern(Section):
-    """The write concern of the application; `majority` or a number will do for `w` alone."""
+    """The application's write concern. A plain `majority` or number is short for setting only `w`."""
 
     w: int | str | None = None
     """how many members must have a write: a number, `majority`, or the name of a custom write concern"""
@@ -46,19 +47,23 @@ class WriteConcern(Section):
 
     @field_validator("w", mode="before")
     @classmethod
-    def _is_acknowledged(cls, given: Any) -> Any:
-        given = int(given) if isinstance(given, str) and given.lstrip("-").isdigit() else given
-        if isinstance(given, bool) or given == "" or (isinstance(given, int) and not 0 <= given <= 50):
-            raise ValueError("write `majority`, or a number of members from 1 to 50")
-        if given == 0:
+    def _validate_w(cls, value: Any) -> Any:
+        """Convert a numeric string to a number, and reject a `w` that is invalid or requests no acknowledgement."""
+        if isinstance(value, str) and value.lstrip("-").isdigit():
+            value = int(value)
+        if isinstance(value, bool) or value == "" or (isinstance(value, int) and not 0 <= value <= 50):
+            raise ValueError("use `majority`, or a number of members from 1 to 50")
+        if value == 0:
             raise ValueError("with w: 0 nothing is ever confirmed, so no loss can be measured: test with 1")
-        return given
+        return value
 
 
 class ArbiterSection(Server):
-    """The arbiter of a replica set, where it is a workload of its own."""
+    """The arbiter of a replica set, if it is a separate workload."""
 
-    speaks, by_pod, spread = "tcp", True, False
+    speaks = "tcp"
+    by_pod = True
+    spread = False
 
     port: int = Field(27017, ge=1, le=65535)
     """the port on which it listens"""
@@ -68,49 +73,51 @@ class MongoSection(StoreSection):
     """A MongoDB: one server, or the members of one replica set. Hidden and delayed members count among `replicas`."""
 
     recovers_from_outage = True
-    speaks, by_pod = "tcp", True
+    speaks = "tcp"
+    by_pod = True
     all_promises: ClassVar[bool] = True
     companion_keys = {"arbiter": "arbiter"}
 
     port: int = Field(27017, ge=1, le=65535)
     """the port of every member"""
     account: MongoAccount | None = None
-    """the account that the suite uses there; none: the servers want no password"""
+    """the account that holdfast logs in with; omit it if the servers require no login"""
     database: str = Field("holdfast", pattern=r"^[\w-]{1,63}$")
-    """the database in which the suite makes a collection of its own, and removes it again"""
+    """the database in which holdfast creates its temporary test collection"""
     write_concern: WriteConcern | None = None
-    """that of the application, such as `majority` or {w: 2, j: true}; none: the server's default"""
+    """the application's write concern, such as `majority` or {w: 2, j: true}; omit it for the server's default"""
     tls: ClientTls | None = None
     """TLS to the members"""
     arbiter: ArbiterSection | None = None
-    """its arbiter, if that is a workload of its own; it does not count among `replicas` then"""
+    """the arbiter, if it is a separate workload; it then does not count towards `replicas`"""
 
-    _is_a_switch = field_validator("tls", mode="before")(switched)
+    _parse_tls_switch = field_validator("tls", mode="before")(switched)
 
     @field_validator("write_concern", mode="before")
     @classmethod
-    def _is_w_alone(cls, given: Any) -> Any:
-        return {"w": given} if isinstance(given, int | str) else given
+    def _expand_write_concern(cls, value: Any) -> Any:
+        """Accept a plain number or string as short for `{w: <value>}`."""
+        return {"w": value} if isinstance(value, int | str) else value
 
     @field_validator("database")
     @classmethod
-    def _is_not_the_servers_own(cls, name: str) -> str:
+    def _reject_system_database(cls, name: str) -> str:
         if name.lower() in ("admin", "config", "local"):
-            raise ValueError(f"{name} is MongoDB's own database: name another, or leave it out")
+            raise ValueError(f"{name} is a MongoDB system database: choose another, or omit `database`")
         return name
 
     @property
     def way_in(self) -> str:
-        """Only a server alone is reached through its Service. Drivers ask the members of a replica set who leads."""
+        """The Service of a standalone server. Empty for a replica set, whose drivers connect to the members."""
         return "" if self.failover else next(iter(self.services), "")
 
     @property
     def service_port(self) -> int:
-        """The port of that Service."""
+        """The port of the Service through which a standalone server is reached."""
         ports = self.services[self.way_in]
         return self.port if self.port in ports else min(ports)
 
     @property
     def switchover(self) -> bool:
-        """By `replSetStepDown`."""
+        """Whether a planned change of primary (`replSetStepDown`) can be tested."""
         return bool(self.failover)

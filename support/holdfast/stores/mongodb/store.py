@@ -1,4 +1,4 @@
-"""A MongoDB as a store with one primary."""
+"""The store class for MongoDB: its health and findings, and the life cycle of holdfast's test collection."""
 
 from __future__ import annotations
 
@@ -56,13 +56,16 @@ from holdfast.stores.mongodb.section import MongoSection
 from holdfast.stores.mongodb.stepdown import demand_possible, step_down
 from holdfast.stores.mongodb.view import View
 
-_RATE, _BESIDE_RATE = 20.0, 10.0  # writes per second
-_SLOW_S = 20.0  # seconds to make, read or drop a collection
-_CREATE_MS = 10_000
-_JANITOR_S = 3.0  # for the same after a run was killed: the janitor waits for five
-_PREFIX, _OWN, _LEFT = "holdfast_", r"holdfast_[a-z0-9]{6}-[0-9a-f]{6}", "collections of holdfast"
-_WIRE_8_0 = 25  # the protocol of MongoDB 8.0
-_JITTER = 0.15  # of the election timeout, by which each member waits longer at most
+_WRITES_PER_S = 20.0
+_MEMBER_WRITES_PER_S = 10.0
+_COLLECTION_TIMEOUT_S = 20.0  # to create, read or drop a collection
+_CREATE_TIMEOUT_MS = 10_000
+_JANITOR_DROP_TIMEOUT_S = 3.0  # to drop the collection of a killed run: the janitor waits only five seconds
+_PREFIX = "holdfast_"
+_TEST_COLLECTION_PATTERN = r"holdfast_[a-z0-9]{6}-[0-9a-f]{6}"
+_LEFTOVER_KIND = "collections of holdfast"
+_WIRE_8_0 = 25  # the wire protocol version of MongoDB 8.0
+_ELECTION_JITTER = 0.15  # each member adds up to this fraction to the election timeout
 
 
 class MongoDB(
@@ -78,7 +81,7 @@ class MongoDB(
     SwitchesOver,
     WritesToMember,
 ):
-    """A server alone is its own primary."""
+    """A MongoDB replica set under test, or a standalone server, which counts as the primary."""
 
     entry: MongoSection
     # Not WEAK_CONCERN: `discover` finds that in an application's connection string, which no server shows.
@@ -87,44 +90,51 @@ class MongoDB(
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
         self.members = Members(self, self.entry)
-        self._apart: set[str] = set()  # the pods of arbiters and delayed members
-        self._before: Mapping[str, tuple[int, str]] = {}  # see `_rollbacks`
+        self._arbiters_and_delayed: set[str] = set()  # pod names
+        self._initial_rollback_ids: Mapping[str, tuple[int, str]] = {}
 
     def look(self) -> View:
-        """Asks every member. Raises AccessDenied."""
+        """Query the current state of every member. Raise AccessDenied if holdfast cannot log in."""
         view = self.members.look()
-        self.aliases |= {one.host: one.pod.name for one in view.members if one.host}
-        self._apart |= {one.pod.name for one in view.members if not one.keeps_up}
+        self.aliases |= {member.host: member.pod.name for member in view.members if member.host}
+        self._arbiters_and_delayed |= {member.pod.name for member in view.members if not member.keeps_up}
         return view
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        del deadline  # the question has a short time of its own
+        """Return the primary, along with any disagreement about it, and any missing or lagging members."""
+        del deadline  # the query has its own short timeout
         return self.look().leadership(self.entry.least)
 
     def try_out(self) -> list[str]:
-        """Also whether the account may have a collection of its own, and the writer would reach the primary."""
+        """Report a disputed or unreachable primary for `holdfast profile check`, and check the account's
+        privileges.
+        """
         view = self.look()
-        unreached = self._ready_to_write(view, view.primary) if view.primary else []
-        return [*view.leadership(self.entry.least).disputes, *unreached]
+        connection_errors = self._check_write_access(view, view.primary) if view.primary else []
+        return [*view.leadership(self.entry.least).disputes, *connection_errors]
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """A second replica set, the write concern, the journal and the volumes."""
+        """Return what could lose a confirmed write: a second replica set, a weak write concern, no journal
+        or volume.
+        """
         del deadline
         view = self.look()
-        found = [*view.second_set(), *rules.detect_write_loss(self._durability(view))]
-        for pod in (one.pod for one in view.members if one.leads or one.hello.get("secondary")):
-            storage = self.members.settings(pod)[1].get("storage", {})
-            found += rules.detect_no_journal(pod.name, storage, self.at_risk[rules.NO_JOURNAL.stops])
-        return [*found, *self.outage_risks()]
+        findings = [*view.second_set(), *rules.detect_write_loss(self._fetch_durability(view))]
+        for member in view.members:
+            if member.leads or member.hello.get("secondary"):
+                _, options = self.members.settings(member.pod)
+                promises = self.at_risk[rules.NO_JOURNAL.stops]
+                findings += rules.detect_no_journal(member.pod.name, options.get("storage", {}), promises)
+        return [*findings, *self.outage_risks()]
 
     def why_down(self) -> Sequence[str]:
-        """The shape, if writes need every member."""
-        return list(rules.detect_stalls(self._durability(self.look())))
+        """Return the settings of the replica set that block writes while one member is down."""
+        return list(rules.detect_stalls(self._fetch_durability(self.look())))
 
     def other_risks(self) -> Sequence[str]:
-        """What stops the writes while one member is away, and what endangers other applications."""
+        """Return the findings that block no fault: availability risks, and an unsafe default write concern."""
         view = self.look()
-        durability = self._durability(view)
+        durability = self._fetch_durability(view)
         return [
             *view.voters_without_pod(),
             *rules.detect_stalls(durability),
@@ -133,209 +143,269 @@ class MongoDB(
         ]
 
     def takeover(self) -> RecoveryBudget:
-        """Secondaries call an election when they have not heard of the primary for `electionTimeoutMillis`."""
-        speaker = self.look().speaker
-        if not (self.entry.failover and speaker and (settings := speaker.config.get("settings"))):
+        """Estimate from the replica set's timeouts how long it takes to replace an unresponsive primary."""
+        member = self.look().speaker
+        settings = member.config.get("settings") if member else None
+        if not self.entry.failover or not settings:
             return NOT_DERIVED
-        timeout, beat = settings["electionTimeoutMillis"] / 1000, settings["heartbeatIntervalMillis"] / 1000
-        # The winner then waits to hear who is ahead, also of the former primary.
-        limit, unheard = settings.get("catchUpTimeoutMillis", -1) / 1000, settings["heartbeatTimeoutSecs"]
-        catch_up = ("catchUpTimeoutMillis", limit) if 0 <= limit < unheard else ("heartbeatTimeoutSecs", unheard)
-        election = ("electionTimeoutMillis", timeout), ("its random part", timeout * _JITTER)
-        return budget("takeover", *election, catch_up, ("heartbeatIntervalMillis", beat))
+        election_timeout_s = settings["electionTimeoutMillis"] / 1000
+        # The winner of the election then waits to hear which members are ahead of it, including the old primary.
+        catch_up_timeout_s = settings.get("catchUpTimeoutMillis", -1) / 1000
+        heartbeat_timeout_s = settings["heartbeatTimeoutSecs"]
+        if 0 <= catch_up_timeout_s < heartbeat_timeout_s:
+            catch_up = ("catchUpTimeoutMillis", catch_up_timeout_s)
+        else:
+            catch_up = ("heartbeatTimeoutSecs", heartbeat_timeout_s)
+        return budget(
+            "takeover",
+            ("electionTimeoutMillis", election_timeout_s),
+            ("election jitter", election_timeout_s * _ELECTION_JITTER),
+            catch_up,
+            ("heartbeatIntervalMillis", settings["heartbeatIntervalMillis"] / 1000),
+        )
 
     def demand_switchable(self) -> None:
+        """Raise Skipped if the account may not make the primary step down, or if no secondary is electable."""
         demand_possible(self, self.members, self.leading_pod())
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """`replSetStepDown`. Raises Skipped if the account may not."""
+        """Return the fault that makes the primary step down. Raise Skipped if the account may not request that."""
         return step_down(self, self.members, leader, candidate, awaited=awaited)
 
     def holders(self) -> list[Pod]:
-        """Neither arbiters nor delayed members."""
-        return [pod for pod in super().holders() if pod.name not in self._apart]
+        """Return the pods that must have every write, which excludes arbiters and delayed members."""
+        return [pod for pod in super().holders() if pod.name not in self._arbiters_and_delayed]
 
     @property
     def holding(self) -> int:
-        return self.entry.least - len(self._apart)
+        """The number of members that must have every write."""
+        return self.entry.least - len(self._arbiters_and_delayed)
 
     def followers(self) -> list[Pod]:
-        """The secondaries that may take over; where none may, all that keep up."""
-        copies = [one for one in self.look().members if one.pod.ready and one.keeps_up and not one.leads]
-        return [one.pod for one in [one for one in copies if one.own.get("priority")] or copies]
+        """Return the ready, undelayed secondaries that are electable, or all of them if none is electable."""
+        secondaries = [
+            member for member in self.look().members if member.pod.ready and member.keeps_up and not member.leads
+        ]
+        electable = [member for member in secondaries if member.own.get("priority")]
+        return [member.pod for member in electable or secondaries]
 
     def outage_risks(self) -> Sequence[str]:
-        """An arbiter has no data to lose."""
-        pods = [one.pod for one in self.look().members if not one.hello.get("arbiterOnly")]
+        """Report the data-bearing members that have no persistent volume."""
+        pods = [member.pod for member in self.look().members if not member.hello.get("arbiterOnly")]
         return self.not_persistent(pods)
 
     def data_folders(self, pod: Pod) -> list[str]:
-        return [self.members.settings(pod)[1].get("storage", {}).get("dbPath", "/data/db")]
+        """Return the member's `storage.dbPath`."""
+        _, options = self.members.settings(pod)
+        return [options.get("storage", {}).get("dbPath", "/data/db")]
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
-        """Return the limit of each member that lets the account run `serverStatus`."""
-        pods, limits = self.ready_pods(), []
-        for pod, answer in zip(pods, self.members.ask_all(pods, {"serverStatus": 1}), strict=True):
-            (status,) = answer.get("replies") or [{}]
+        """Return the connection limit and usage of each member that lets the account run `serverStatus`."""
+        pods = self.ready_pods()
+        limits: list[ConnectionLimit] = []
+        for pod, response in zip(pods, self.members.ask_all(pods, {"serverStatus": 1}), strict=True):
+            (status,) = response.get("replies") or [{}]
             if counts := status.get("connections"):
                 limit = counts["current"] + counts["available"]
                 limits.append(ConnectionLimit(pod.name, "net.maxIncomingConnections", limit, counts["current"] - 1))
         return limits
 
     def write(self) -> Traffic:
-        """Into a collection that is made for this ledger. A replica set is reached by the names that it gives out."""
-        view, ledger = self.look(), new_ledger(self.system)
+        """Create the test collection, register its removal, and start inserting documents into it."""
+        view = self.look()
+        ledger = new_ledger(self.system)
         if view.primary is None:
             raise Unknown(f"the {self.name} has no primary: {view.leadership(self.entry.least)}")
-        self._ready_to_write(view, view.primary)  # a name may be stale for some seconds, which the warm-up waits for
-        self._before, collection, hosts = self._rollbacks(), _PREFIX + ledger, self._hosts(view, view.primary)
+        # Connection errors are ignored: DNS may be stale for some seconds, and the warm-up waits for that.
+        self._check_write_access(view, view.primary)
+        self._initial_rollback_ids = self._fetch_rollback_ids()
+        collection = _PREFIX + ledger
+        hosts = self._writer_addresses(view, view.primary)
         remedy = "`holdfast uninstall` removes them."
-        left = Leftover(f'the store "{self.name}"', _LEFT, f"{_PREFIX}{self.system.run}-", remedy)
-        self.system.left_data.removed_by("remove the collection of the writers", lambda: self._drop(collection), left)
-        # Now, so that no write waits for it. Not by a majority: it may be the finding that none confirms.
-        # With a limit, or a server that is locked would make it later, after its removal.
-        self._in_database(view.primary.pod, {"create": collection, "writeConcern": {"w": 1}, "maxTimeMS": _CREATE_MS})
-        removal = {**self._at(collection), "hosts": [*hosts.values()], "kind": f"{__package__}.queries:drop"}
-        removal["within"] = _JANITOR_S
-        plan = ProbePlan([self._writer(DIRECT, _RATE, ledger, hosts)], LONGEST_S, [removal])
+        leftover = Leftover(f'the store "{self.name}"', _LEFTOVER_KIND, f"{_PREFIX}{self.system.run}-", remedy)
+        self.system.left_data.removed_by(
+            "drop the test collection", lambda: self._drop_collection(collection), leftover
+        )
+        # Create it now, so that no write waits for that. Use w=1, because the set may be unable to confirm majority
+        # writes. Without a time limit, a locked server would create it later, after the clean-up.
+        self._run_command(
+            view.primary.pod, {"create": collection, "writeConcern": {"w": 1}, "maxTimeMS": _CREATE_TIMEOUT_MS}
+        )
+        removal = {
+            **self._collection_arguments(collection),
+            "hosts": [*hosts.values()],
+            "kind": f"{__package__}.queries:drop",
+        }
+        removal["within"] = _JANITOR_DROP_TIMEOUT_S
+        plan = ProbePlan([self._writer_spec(DIRECT, _WRITES_PER_S, ledger, hosts)], LONGEST_S, [removal])
         return Writers(self.system.observer.start(plan), ledger, DIRECT, members=self)
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
-        """Straight to that member, under the same write concern."""
-        writer = self._writer(MINORITY, _BESIDE_RATE, traffic.ledger, {pod.name: self.members.address(pod)})
+        """Start a writer that uses only this member, with the same write concern. Return its probe's name."""
+        writer = self._writer_spec(
+            MINORITY, _MEMBER_WRITES_PER_S, traffic.ledger, {pod.name: self.members.address(pod)}
+        )
         return start_member_writer(self, traffic, pod, writer)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
-        """Until each has applied the primary's latest write, which it does only after its own rollback."""
+        """Wait until each secondary has applied the primary's latest write, which implies that any rollback
+        is done.
+        """
         super().await_caught_up(world, leader, replicas)
-        mark = max((one.applied for one in self.look().members if one.leads), default=None)
-        if mark is None:
+        primary_optime = max((member.applied for member in self.look().members if member.leads), default=None)
+        if primary_optime is None:
             raise Unknown(f"the {self.name} has just lost its primary")
 
-        def behind(_: Deadline) -> list[str]:
-            there = {one.pod.name for one in self.look().members if one.applied >= mark}
-            return [f"{pod.name} is behind" for pod in replicas if pod.name not in there]
+        def describe_lagging(_: Deadline) -> list[str]:
+            caught_up = {member.pod.name for member in self.look().members if member.applied >= primary_optime}
+            return [f"{pod.name} is behind" for pod in replicas if pod.name not in caught_up]
 
-        wanted, within = "the primary's latest write on every secondary", world.suite.limits.rejoin
-        world.eventually(behind, without_complaints(wanted, list), within, "Not every database has caught up")
+        world.eventually(
+            describe_lagging,
+            without_complaints("the primary's latest write on every secondary", list),
+            world.suite.limits.rejoin,
+            "Not every database replica has caught up",
+        )
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        """A local read, of all writers."""
-        question = {**self._at(_PREFIX + traffic.ledger), "host": self.members.address(pod)}
-        told = self.system.observer.ask_store("mongodb", "notes", question, within=_SLOW_S)
-        if told["error"]:
-            raise Unknown(f"{pod.name} cannot be read: {told['error']}")
+        """Read the test documents of all writers from this member's own data. Raise Unknown if that fails."""
+        request = {**self._collection_arguments(_PREFIX + traffic.ledger), "host": self.members.address(pod)}
+        response = self.system.observer.ask_store("mongodb", "notes", request, within=_COLLECTION_TIMEOUT_S)
+        if response["error"]:
+            raise Unknown(f"{pod.name} cannot be read: {response['error']}")
         return [
-            row_of_note(traffic.ledger, str(writer), int(seq or 0), str(note)) for writer, seq, note in told["notes"]
+            row_of_note(traffic.ledger, str(writer), int(seq or 0), str(note))
+            for writer, seq, note in response["notes"]
         ]
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
-        """A rollback, if a member has counted one; and the settings that allowed the loss."""
-        if not any(one.lost for one in verdicts):
+        """Explain lost writes: name the members that rolled back, and the settings that allowed the loss."""
+        if not any(verdict.lost for verdict in verdicts):
             return ()
         causes: list[str] = []
-        with contextlib.suppress(ObserverError, Unknown):  # the loss is told without its cause then
-            for name, (count, process) in self._rollbacks().items():
-                before, former = self._before.get(name, (count, process))
-                if count - before > (process != former):  # a start after a crash counts as one, too
+        with contextlib.suppress(ObserverError, Unknown):  # the loss is then reported without a cause
+            for name, (rollback_id, process) in self._fetch_rollback_ids().items():
+                initial_id, initial_process = self._initial_rollback_ids.get(name, (rollback_id, process))
+                restarts = int(process != initial_process)  # a start after a crash also increments the rollback id
+                if rollback_id - initial_id > restarts:
                     causes.append(f"confirmed writes were rolled back on {name}")
-            causes += rules.detect_write_loss(self._durability(self.look()))
+            causes += rules.detect_write_loss(self._fetch_durability(self.look()))
         return causes
 
     def remove_own_data(self) -> str:
-        """Every collection that a run has made."""
+        """Drop the test collections that earlier runs left behind. Return a description of them, or "" if none."""
         listing = {"listCollections": 1, "nameOnly": True, "filter": {"name": {"$regex": f"^{_PREFIX}"}}}
         primary = self.leading_pod()
-        found = self._in_database(primary, listing)["cursor"]["firstBatch"]
+        collections = self._run_command(primary, listing)["cursor"]["firstBatch"]
         names = sorted(
-            one["name"] for one in found if one["type"] == "collection" and self._is_own(primary, one["name"])
+            collection["name"]
+            for collection in collections
+            if collection["type"] == "collection" and self._was_created_by_holdfast(primary, collection["name"])
         )
         for name in names:
-            self._drop(name)
-        self.system.left_data.swept(_LEFT, 0.0)
+            self._drop_collection(name)
+        self.system.left_data.swept(_LEFTOVER_KIND, 0.0)
         return f"the collections {', '.join(names)} of the database {self.entry.database}" if names else ""
 
-    def _is_own(self, primary: Pod, name: str) -> bool:
-        """Return whether a run has created this collection. One that only has such a name is reported as spared."""
-        first = {"find": name, "projection": {"_id": 0, "note": 1}, "limit": 1}
-        documents = self._in_database(primary, first)["cursor"]["firstBatch"]
+    def _was_created_by_holdfast(self, primary: Pod, name: str) -> bool:
+        """Return whether holdfast provably created this collection. If only its name matches, report it as kept."""
+        find_first = {"find": name, "projection": {"_id": 0, "note": 1}, "limit": 1}
+        documents = self._run_command(primary, find_first)["cursor"]["firstBatch"]
         first_value = str(documents[0].get("note")) if documents else None
         if owns_container(name.removeprefix(_PREFIX), first_value, self.system.left_data.recorded_runs()):
             return True
-        if re.fullmatch(_OWN, name):
+        if re.fullmatch(_TEST_COLLECTION_PATTERN, name):
             self.system.left_data.spare(f"the collection {name}", NO_PROOF)
         return False
 
-    def _durability(self, view: View) -> Durability:
+    def _fetch_durability(self, view: View) -> Durability:
+        """Read the default write concern, and combine it with the set's configuration. Raise Unknown if that fails."""
         if view.speaker is None:
-            raise Unknown(f"no member of the {self.name} tells its settings: {view.leadership(self.entry.least)}")
+            raise Unknown(f"no member of the {self.name} reports its settings: {view.leadership(self.entry.least)}")
         default = self.members.settings(view.speaker.pod)[0]
-        if view.speaker.config and not default.get("ok") and not self._concern:
+        if view.speaker.config and not default.get("ok") and not self._profile_concern:
             raise Unknown(
                 Explanation(
-                    f"{view.speaker.pod.name} does not tell its default write concern: {default.get('errmsg')}",
-                    remedies=["Name that of the application in the profile (`write_concern`)."],
+                    f"{view.speaker.pod.name} did not report its default write concern: {default.get('errmsg')}",
+                    remedies=["Set `write_concern` in the profile to the one that the application uses."],
                 )
             )
         return Durability(
-            view.speaker.config, default, self._concern, view.speaker.hello["maxWireVersion"] >= _WIRE_8_0
+            view.speaker.config, default, self._profile_concern, view.speaker.hello["maxWireVersion"] >= _WIRE_8_0
         )
 
     @property
-    def _concern(self) -> dict[str, object]:
+    def _profile_concern(self) -> dict[str, object]:
+        """The write concern that the profile sets, or an empty dict for the server's default."""
         return self.entry.write_concern.model_dump(exclude_none=True) if self.entry.write_concern else {}
 
-    def _writer(self, name: str, rate: float, ledger: str, hosts: Mapping[str, str]) -> StoreProbe:
-        settings = {**self._at(_PREFIX + ledger), "members": hosts, "concern": self._concern}
+    def _writer_spec(self, name: str, rate: float, ledger: str, hosts: Mapping[str, str]) -> StoreProbe:
+        """Return the specification of a writer to the test collection, for the observer to run."""
+        settings = {**self._collection_arguments(_PREFIX + ledger), "members": hosts, "concern": self._profile_concern}
         return StoreProbe(f"{__package__}.probe", name, self.system.capped(rate), ledger, settings)
 
-    def _hosts(self, view: View, primary: Member) -> dict[str, str]:
-        """What a confirmation calls each member that may lead -> its address from the observer's namespace."""
+    def _writer_addresses(self, view: View, primary: Member) -> dict[str, str]:
+        """Map the name of each member that can be primary to its address from the observer's namespace.
+
+        The members of a replica set are reached by the host names that the set advertises.
+        """
         namespace = self.system.namespace
         if service := self.entry.way_in:
             return {primary.pod.name: with_port(f"{service}.{namespace}", self.entry.service_port)}
         if not self.entry.failover:
             return {primary.pod.name: self.members.address(primary.pod)}
-        pods = [*(one.pod.name for one in view.members), *view.silent]
+        pods = [*(member.pod.name for member in view.members), *view.silent]
         return {host: qualified(host, pods, namespace) for host in primary.hello.get("hosts", ())}
 
-    def _ready_to_write(self, view: View, primary: Member) -> list[str]:
-        """Raises AccessDenied; returns why the writer would not get through just now."""
-        database, hosts = self.entry.database, self._hosts(view, primary)
-        self.members.settings(primary.pod)  # which refuses a shard
+    def _check_write_access(self, view: View, primary: Member) -> list[str]:
+        """Return any errors in connecting to the primary as the writer would.
+
+        Raise AccessDenied if the account lacks a privilege for the test collection, or if the server is a shard.
+        """
+        database = self.entry.database
+        hosts = self._writer_addresses(view, primary)
+        self.members.settings(primary.pod)  # raises for a shard
         actions = ("createCollection", "insert", "find", "dropCollection", "listCollections")
-        if lacking := self.members.lacks(
-            primary.pod, actions, [{"db": one, "collection": ""} for one in (database, "")]
-        ):
-            remedy = f"{self.members.granting('readWrite', database)}; or name another `database` in the profile."
+        resources = [{"db": database, "collection": ""}, {"db": "", "collection": ""}]
+        lacking = self.members.lacks(primary.pod, actions, resources)
+        if lacking:
+            remedy = f"{self.members.granting('readWrite', database)}; or set another `database` in the profile."
             raise self.members.denied(f"the account lacks {', '.join(lacking)} in the database {database}", remedy)
         return self.members.unreached(hosts.get(primary.host) or hosts[primary.pod.name], view)
 
-    def _rollbacks(self) -> dict[str, tuple[int, str]]:
-        """By pod: its rollback id, and which process that is."""
+    def _fetch_rollback_ids(self) -> dict[str, tuple[int, str]]:
+        """Return each member's rollback id and process id, by pod name."""
         pods = [pod for pod in self.holders() if pod.ip]
-        told = self.members.ask_all(pods, {"serverStatus": 1, "metrics": 0, "wiredTiger": 0, "tcmalloc": 0})
-        found = {pod.name: one.get("replies", [{}])[0].get("repl", {}) for pod, one in zip(pods, told, strict=True)}
-        return {name: (one["rbid"], process_of(one)) for name, one in found.items() if "rbid" in one}
+        responses = self.members.ask_all(pods, {"serverStatus": 1, "metrics": 0, "wiredTiger": 0, "tcmalloc": 0})
+        ids: dict[str, tuple[int, str]] = {}
+        for pod, response in zip(pods, responses, strict=True):
+            replication = response.get("replies", [{}])[0].get("repl", {})
+            if "rbid" in replication:
+                ids[pod.name] = (replication["rbid"], process_of(replication))
+        return ids
 
-    def _at(self, collection: str) -> dict[str, object]:
-        """For the observer."""
+    def _collection_arguments(self, collection: str) -> dict[str, object]:
+        """Return the login, database and collection name that the observer needs to access a collection."""
         return {"login": self.members.login, "database": self.entry.database, "collection": collection}
 
-    def _drop(self, collection: str) -> None:
-        question = {**self._at(collection), "hosts": [self.members.address(self.leading_pod())]}
-        if error := self.system.observer.ask_store("mongodb", "drop", question, within=_SLOW_S)["error"]:
+    def _drop_collection(self, collection: str) -> None:
+        request = {**self._collection_arguments(collection), "hosts": [self.members.address(self.leading_pod())]}
+        if error := self.system.observer.ask_store("mongodb", "drop", request, within=_COLLECTION_TIMEOUT_S)["error"]:
             raise Unknown(f"the collection {self.entry.database}.{collection} cannot be dropped: {error}")
 
-    def _in_database(self, primary: Pod, command: Json) -> Json:
-        (reply,) = self.members.ask(primary, command, database=self.entry.database, within=_SLOW_S)
+    def _run_command(self, primary: Pod, command: Json) -> Json:
+        """Run a command in the profile's database, and return the reply. Raise Unknown if it fails."""
+        (reply,) = self.members.ask(primary, command, database=self.entry.database, within=_COLLECTION_TIMEOUT_S)
         if not reply.get("ok"):
-            raise Unknown(f"{primary.name} refuses {next(iter(command))}: {reply.get('errmsg')}")
+            raise Unknown(f"the command {next(iter(command))} failed on {primary.name}: {reply.get('errmsg')}")
         return reply
 
 
 def qualified(host: str, pods: Sequence[str], namespace: str) -> str:
-    """A member's name and port. `<Service>` and `<pod>.<Service>` are known only in their own namespace."""
+    """Add the namespace to "<host>:<port>" if the host is `<Service>` or `<pod>.<Service>`.
+
+    Such short names resolve only in their own namespace.
+    """
     name, _, port = host.rpartition(":")
     first, *rest = name.split(".")
     is_short = (not rest and name != "localhost" and ":" not in name) or (len(rest) == 1 and first in pods)

@@ -1,4 +1,4 @@
-"""What the members of a MongoDB say of themselves at one moment, and what follows from that. No I/O."""
+"""Interprets the state that MongoDB's members report at one moment, without I/O."""
 
 from __future__ import annotations
 
@@ -9,26 +9,26 @@ from holdfast.plugin.store import Finding, Leadership
 from holdfast.stores.mongodb import rules
 from holdfast.stores.mongodb.member import Member
 
-_BEHIND_S = 12  # seconds; an idle primary writes every ten, so a secondary may seem that late for a moment
+_MAX_LAG_S = 12  # an idle primary writes every ten seconds, so a secondary may briefly seem that far behind
 
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """The pods that have answered, and why the others have not."""
+    """The members that responded, and the error of each pod that did not."""
 
     members: Sequence[Member]
     silent: Mapping[str, str]
 
     @property
     def primary(self) -> Member | None:
-        """The only one that says so."""
-        claims = [one for one in self.members if one.leads]
+        """The member that reports itself as primary, or None unless there is exactly one."""
+        claims = [member for member in self.members if member.leads]
         return claims[0] if len(claims) == 1 else None
 
     @property
     def speaker(self) -> Member | None:
-        """The one whose settings count: the primary, or else any that has a configuration."""
-        return self.primary or next((one for one in self.members if one.config), None)
+        """The member to read the set's settings from: the primary, or else any member that has a configuration."""
+        return self.primary or next((member for member in self.members if member.config), None)
 
     def second_set(self) -> list[str]:
         """Return a finding if the pods are not all of one replica set."""
@@ -39,52 +39,79 @@ class View:
         return list(rules.detect_chains(self.members, self.primary)) if self.primary else []
 
     def voters_without_pod(self) -> list[Finding]:
-        """Return a finding for each unreachable voter that is none of the store's pods."""
-        if self.speaker is None or self.silent:  # a pod that does not answer may be that voter
+        """Return a finding for each unreachable voting member that has no running pod."""
+        if self.speaker is None or self.silent:  # a pod that does not respond may be that voter
             return []
         return list(rules.detect_voters_without_pod(self.members, self.speaker))
 
     def strangers(self) -> list[str]:
-        """The members with data that the set sees at work, and that are none of these pods."""
-        known, entries = {one.host for one in self.members}, self.speaker.status if self.speaker else {}
-        working = (one["name"] for one in entries.get("members", ()) if one["stateStr"] in ("PRIMARY", "SECONDARY"))
-        return [] if self.silent or "" in known else [name for name in working if name not in known]
+        """Return the hosts of active data-bearing members that are not among the profile's pods.
 
-    def leadership(self, least: int) -> Leadership:
-        """One primary whom all others name, and whom they follow closely."""
-        silences = [f"{name} does not answer: {why}" for name, why in self.silent.items()]
-        seen = "; ".join([*map(self._told, self.members), *silences])
-        copies, primary = len(self.members) + len(self.silent) - 1, self.primary
-        if (second := self.second_set()) or primary is None:
-            count = "more than one member" if any(one.leads for one in self.members) else "no member"
-            return Leadership(seen, second or [f"{count} is the primary: {seen}"], copies, [], silent=[*self.silent])
-        others = [one for one in self.members if one.hello.get("primary", primary.host) != primary.host]
-        disputes = [f"{one.pod.name} takes {one.hello['primary']} for the primary" for one in others]
-        gaps = [*silences, *self._gaps(primary)]
-        gaps += [f"{copies + 1} members instead of {least}"] if copies + 1 < least else []
-        return Leadership(seen, disputes, copies, gaps, primary.pod, primary.status.get("term", 0), "", [*self.silent])
+        The list is empty unless the host of every pod is known.
+        """
+        pod_hosts = {member.host for member in self.members}
+        if self.silent or "" in pod_hosts or self.speaker is None:
+            return []
+        entries = self.speaker.status.get("members", ())
+        active_hosts = [entry["name"] for entry in entries if entry["stateStr"] in ("PRIMARY", "SECONDARY")]
+        return [host for host in active_hosts if host not in pod_hosts]
 
-    def _gaps(self, primary: Member) -> Iterator[str]:
-        names = {one.host: one.pod.name for one in self.members}
-        yield from (f"{one.pod.name} is locked by fsyncLock, and takes no write" for one in self.members if one.locked)
-        for entry in primary.status.get("members", ()):  # also arbiters and members that are no pods of the profile
+    def leadership(self, expected_members: int) -> Leadership:
+        """Return the primary, along with any disagreement about it, and any missing or lagging members."""
+        errors = [f"{name} does not respond: {error}" for name, error in self.silent.items()]
+        summary = "; ".join([*map(self._describe_member, self.members), *errors])
+        member_count = len(self.members) + len(self.silent)
+        primary = self.primary
+        disputes = self.second_set()
+        if disputes or primary is None:
+            if not disputes:
+                subject = "more than one member" if any(member.leads for member in self.members) else "no member"
+                disputes.append(f"{subject} is the primary: {summary}")
+            return Leadership(summary, disputes, member_count - 1, [], silent=list(self.silent))
+
+        for member in self.members:
+            if member.hello.get("primary", primary.host) != primary.host:
+                disputes.append(f"{member.pod.name} reports {member.hello['primary']} as the primary")
+        gaps = [*errors, *self._replication_problems(primary)]
+        if member_count < expected_members:
+            gaps.append(f"{member_count} members instead of {expected_members}")
+        term = primary.status.get("term", 0)
+        return Leadership(summary, disputes, member_count - 1, gaps, primary.pod, term, silent=list(self.silent))
+
+    def _replication_problems(self, primary: Member) -> Iterator[str]:
+        """Yield a message for each member that is locked, unhealthy, lagging, or about to replace the primary."""
+        names = {member.host: member.pod.name for member in self.members}
+        for member in self.members:
+            if member.locked:
+                yield f"{member.pod.name} is locked by fsyncLock, and accepts no writes"
+        for entry in primary.status.get("members", ()):  # includes arbiters, and members that the profile omits
             if entry["stateStr"] not in ("PRIMARY", "SECONDARY", "ARBITER"):
                 yield f"the primary sees {names.get(entry['name'], entry['name'])} as {entry['stateStr']}"
-        for one in (one for one in self.members if one is not primary and not one.hello.get("arbiterOnly")):
-            (term, second, _), (own_term, own_second, _) = primary.applied, one.applied
-            if not one.hello.get("secondary") or "primary" not in one.hello:
-                yield f"{one.pod.name} follows no primary: it is {_state(one)}"
-            elif one.keeps_up and (own_term < term or second - own_second > _BEHIND_S):
-                yield f"{one.pod.name} is behind, by {second - own_second} s"
-            elif one.own.get("priority", 0) > primary.own.get("priority", 0):
-                yield f"{one.pod.name} has a higher priority than the primary, and has yet to take over"
+        for member in self.members:
+            if member is primary or member.hello.get("arbiterOnly"):
+                continue
+            primary_term, primary_time, _ = primary.applied
+            member_term, member_time, _ = member.applied
+            lag_s = primary_time - member_time
+            if not member.hello.get("secondary") or "primary" not in member.hello:
+                yield f"{member.pod.name} follows no primary: it is {_member_state(member)}"
+            elif member.keeps_up and (member_term < primary_term or lag_s > _MAX_LAG_S):
+                yield f"{member.pod.name} is {lag_s} s behind the primary"
+            elif member.own.get("priority", 0) > primary.own.get("priority", 0):
+                yield f"{member.pod.name} has a higher priority than the primary, and has yet to take over"
 
     @staticmethod
-    def _told(one: Member) -> str:
-        term = f" in term {one.status['term']}" if "term" in one.status else ""
-        return f"{one.pod.name} is {_state(one)}{term}"
+    def _describe_member(member: Member) -> str:
+        """Return a phrase such as "db-0 is PRIMARY in term 3"."""
+        term = f" in term {member.status['term']}" if "term" in member.status else ""
+        return f"{member.pod.name} is {_member_state(member)}{term}"
 
 
-def _state(one: Member) -> str:
-    own = (entry["stateStr"] for entry in one.status.get("members", ()) if entry.get("self"))
-    return next(own, "ARBITER" if one.hello.get("arbiterOnly") else "alone" if one.leads else "in no replica set yet")
+def _member_state(member: Member) -> str:
+    """Return a member's state for messages, such as "SECONDARY" or "standalone"."""
+    for entry in member.status.get("members", ()):
+        if entry.get("self"):
+            return str(entry["stateStr"])
+    if member.hello.get("arbiterOnly"):
+        return "ARBITER"
+    return "standalone" if member.leads else "not in a replica set yet"

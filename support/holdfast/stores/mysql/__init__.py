@@ -1,1 +1,1 @@
-"""MySQL and MariaDB: alone, with replicas, as a Galera cluster, or outside the cluster."""
+"""The store plugin for MySQL and MariaDB: standalone, with replicas, as a Galera cluster, or outside Kubernetes."""

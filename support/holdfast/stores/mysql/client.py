@@ -1,4 +1,4 @@
-"""The suite's account at a MySQL or a MariaDB, and its questions, which the observer asks."""
+"""Queries MySQL or MariaDB through the observer, and checks that holdfast's account is suitable."""
 
 from __future__ import annotations
 
@@ -24,47 +24,53 @@ from holdfast.stores.mysql.section import MysqlSection
 
 Json = dict[str, Any]
 
-ASK_S = 3.0  # seconds; a member that is well answers in milliseconds
-_NEEDED = ("CREATE", "DROP", "INSERT", "SELECT")
-_TO_LIST = "REFERENCES ON *.*"
-_TLS = "Set `tls` in the profile as the server and the account demand it, with a client certificate if they want one."
-_UNLIMITED = "Give holdfast an account of its own, without resource limits."
-_CONNECTIONS = 100  # that an account must be allowed: hanging writers may hold half of them
-_PLUGIN = "Let the account sign in by mysql_native_password or caching_sha2_password."
-_REMEDIES = {  # by the number of the error
-    1045: "Correct `account` in the profile, and `tls` if the account demands it.",
+ASK_S = 3.0  # a healthy member responds in milliseconds
+_REQUIRED_PRIVILEGES = ("CREATE", "DROP", "INSERT", "SELECT")
+_LIST_TABLES_GRANT = "REFERENCES ON *.*"
+_TLS_REMEDY = (
+    "Set `tls` in the profile to match what the server and the account require, including any client certificate."
+)
+_LIMITS_REMEDY = "Give holdfast an account of its own, without resource limits."
+_MIN_USER_CONNECTIONS = 100  # hanging writers may hold half of them
+_AUTH_PLUGIN_REMEDY = "Switch the account to the authentication plugin mysql_native_password or caching_sha2_password."
+_REMEDY_BY_ERROR_CODE = {
+    1045: "Correct `account` in the profile, and set `tls` if the account requires it.",
     1130: "Create the account for the host '%': holdfast connects from a pod of its own.",
-    1129: "As its administrator, empty its host cache, and raise `max_connect_errors` or set `skip_name_resolve`.",
+    1129: "Flush the server's host cache, and raise `max_connect_errors` or set `skip_name_resolve`.",
     **dict.fromkeys((1820, 1862), "Give the account a new password: this one has expired."),
     **dict.fromkeys((3118, 4151), "Unlock the account."),
-    **dict.fromkeys((1203, 1226), _UNLIMITED),
-    **dict.fromkeys((2026, 3159), _TLS),
-    **dict.fromkeys((1251, 2059), _PLUGIN),
+    **dict.fromkeys((1203, 1226), _LIMITS_REMEDY),
+    **dict.fromkeys((2026, 3159), _TLS_REMEDY),
+    **dict.fromkeys((1251, 2059), _AUTH_PLUGIN_REMEDY),
 }
-_OF_TEAM = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema', 'holdfast')"
-_SCHEMAS = f"SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME {_OF_TEAM} LIMIT 1"
+_NOT_SYSTEM = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema', 'holdfast')"
+_ANY_SCHEMA_SQL = f"SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME {_NOT_SYSTEM} LIMIT 1"
 _NOT_INNODB = f"""SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME, ' (', ENGINE, ')') AS told FROM information_schema.TABLES
-  WHERE TABLE_SCHEMA {_OF_TEAM} AND ENGINE IN ('MyISAM', 'MEMORY'{{}}) ORDER BY 1 LIMIT 5"""
+  WHERE TABLE_SCHEMA {_NOT_SYSTEM} AND ENGINE IN ('MyISAM', 'MEMORY'{{}}) ORDER BY 1 LIMIT 5"""
 
 
 class Failed(Unknown):
-    """A server gave no answer, or an error."""
+    """A server did not respond, or returned an error."""
 
-    def __init__(self, who: str, answer: Mapping[str, Any]) -> None:
-        super().__init__(f"{who} does not answer: {answer['error']}")
-        self.error, self.code = str(answer["error"]), answer.get("code", 0)
+    def __init__(self, server: str, response: Mapping[str, Any]) -> None:
+        super().__init__(f"{server} does not respond: {response['error']}")
+        self.error = str(response["error"])
+        self.code = response.get("code", 0)
 
 
 class Client:
-    """Of one store, during one scenario."""
+    """A client for the servers of one MySQL or MariaDB store, for the duration of one scenario."""
 
     def __init__(self, store: BaseStore, entry: MysqlSection) -> None:
-        self.store, self.entry, self.database = store, entry, entry.account.database
-        self.guard: Json = {}  # by which the observer tells a replica: see `queries.begin`
-        self._unsafe: list[Json] | None = None
+        self.store = store
+        self.entry = entry
+        self.database = entry.account.database
+        self.guard: Json = {}  # how the observer recognises a replica; see `queries.begin`
+        self._unsafe_table_rows: list[Json] | None = None
 
     @cached_property
     def login(self) -> Json:
+        """The credentials, TLS settings, database and port to connect with."""
         account, store = self.entry.account, self.store
         return {
             "user": name_at(store, account.user_from) if account.user_from else account.user,
@@ -74,97 +80,119 @@ class Client:
             "port": self.entry.external.port if self.entry.external else self.entry.port,
         }
 
-    def told(self, host: str, **more: object) -> Json:
-        """What a question or a writer needs."""
-        return {**self.login, **self.guard, "host": host, **more}
+    def told(self, host: str, **arguments: object) -> Json:
+        """Return the settings that a query or a writer needs to connect to `host`, plus the given arguments."""
+        return {**self.login, **self.guard, "host": host, **arguments}
 
-    def ask(self, query: str, host: str, within: float = ASK_S, **more: object) -> Json:
-        """Raises Failed."""
-        answer = self.store.system.observer.ask_store("mysql", query, self.told(host, **more), within=within)
-        if answer["error"]:
-            raise Failed(host, answer)
-        return answer
+    def ask(self, query: str, host: str, within: float = ASK_S, **arguments: object) -> Json:
+        """Run one of the named queries in queries.py on `host`, and return its result. Raise `Failed` on an error."""
+        response = self.store.system.observer.ask_store("mysql", query, self.told(host, **arguments), within=within)
+        if response["error"]:
+            raise Failed(host, response)
+        return response
 
     def rows(self, host: str, *statements: str, writes: bool = False, galera: bool = False) -> list[Json]:
-        """Those of the last statement. Raises Failed."""
+        """Run SQL statements on `host`, and return the rows of the last one. Raise `Failed` on an error.
+
+        With `writes`, they run only on a primary, and are committed. With `galera`, the member first catches up.
+        """
         return list(self.ask("sql", host, 5 * ASK_S, statements=statements, writes=writes, galera=galera)["rows"])
 
     def members(self, hosts: Mapping[str, str]) -> tuple[list[Member], dict[str, Failed]]:
-        """Asks each name at its address. Those that answer, and the others by name."""
+        """Fetch the state of each server in `hosts`, which maps names to addresses.
+
+        Return the members that responded, and the errors of the others by name.
+        """
         if not hosts:
             return [], {}
-        answers = dict(zip(hosts, self.ask("members", "", 3 * ASK_S, hosts=[*hosts.values()])["members"], strict=True))
-        failed = {name: Failed(name, one) for name, one in answers.items() if "error" in one}
-        return [Member(name, **one) for name, one in answers.items() if name not in failed], failed
+        responses = self.ask("members", "", 3 * ASK_S, hosts=list(hosts.values()))["members"]
+        members: list[Member] = []
+        failures: dict[str, Failed] = {}
+        for name, response in zip(hosts, responses, strict=True):
+            if "error" in response:
+                failures[name] = Failed(name, response)
+            else:
+                members.append(Member(name, **response))
+        return members, failures
 
     def connection_limit(self, server: str, host: str) -> ConnectionLimit:
-        """Read `max_connections` and its use, which needs no privilege. Raise Failed."""
+        """Read the server's `max_connections` and how many are in use. This needs no privilege."""
         (setting,) = self.rows(host, "SELECT @@max_connections AS most")
         status = self.rows(host, "SHOW GLOBAL STATUS LIKE 'Threads_connected'")
         used = int(status[0]["Value"]) - 1 if status else 0
         return ConnectionLimit(server, "max_connections", int(setting["most"]), used)
 
-    def refusal(self, who: str, failed: Failed) -> AccessDenied | None:
-        """If the server is well, and turns the suite away."""
-        remedy = _TLS if "[SSL" in failed.error else _REMEDIES.get(failed.code)
+    def refusal(self, server: str, failed: Failed) -> AccessDenied | None:
+        """Convert a login, TLS or quota error to AccessDenied with a remedy. Return None for any other error."""
+        remedy = _TLS_REMEDY if "[SSL" in failed.error else _REMEDY_BY_ERROR_CODE.get(failed.code)
         if "CERTIFICATE_VERIFY_FAILED" in failed.error:
-            remedy = "Name the CA of its certificate in `tls.authority`, and a name that it has in `external.host`."
-        return access_denied(self.store.name, f"{who} answers {failed.error}", remedy) if remedy else None
+            remedy = "Set `tls.authority` to the server's CA, and `external.host` to a name in its certificate."
+        return access_denied(self.store.name, f"{server} responded with {failed.error}", remedy) if remedy else None
 
     def demand_harmless(self, member: Member) -> None:
-        """Raises AccessDenied for an account such as root, or with a quota that the application may need."""
-        if quotas := [f"{name.upper()} {most}" for name, most in member.values.items() if name.endswith("_per_hour")]:
-            seen = f"{self.login['user']} has {', '.join(quotas)}, which holdfast would use up"
-            raise access_denied(self.store.name, seen, _UNLIMITED)
+        """Raise AccessDenied if the account can bypass `read_only`, or has a quota that the application may need."""
+        quotas = [f"{name.upper()} {limit}" for name, limit in member.values.items() if name.endswith("_per_hour")]
+        if quotas:
+            observation = f"{self.login['user']} has {', '.join(quotas)}, which holdfast would use up"
+            raise access_denied(self.store.name, observation, _LIMITS_REMEDY)
         if member.overrides:
-            seen = (
-                f"{self.login['user']} has {', '.join(member.overrides)} on {member.name}, so it would write through "
-                "`read_only`: a replica would take its rows, and a failover would look shorter than it is"
+            observation = (
+                f"{self.login['user']} has {', '.join(member.overrides)} on {member.name}, so it can bypass "
+                "`read_only`: a replica would accept its writes, and a failover would look shorter than it is"
             )
-            grants = [
-                f"{', '.join(_NEEDED)} ON holdfast.*",
-                _TO_LIST,
-                *(self._to_watch(member) if self.entry.copies else ()),
-            ]
-            sql = " ".join(f"GRANT {one} TO holdfast@'%';" for one in grants)
-            remedy = "Name the application's account and database in `account`, or one that is made for holdfast: "
-            raise access_denied(self.store.name, seen, f"{remedy}CREATE USER holdfast@'%' IDENTIFIED BY '...'; {sql}")
+            grants = [f"{', '.join(_REQUIRED_PRIVILEGES)} ON holdfast.*", _LIST_TABLES_GRANT]
+            if self.entry.copies:
+                grants += self._monitoring_grants(member)
+            sql = " ".join(f"GRANT {grant} TO holdfast@'%';" for grant in grants)
+            remedy = "Set `account` to the application's user and database, or create a user for holdfast: "
+            remedy += f"CREATE USER holdfast@'%' IDENTIFIED BY '...'; {sql}"
+            raise access_denied(self.store.name, observation, remedy)
 
     def demand_sight(self, member: Member) -> None:
-        """Raises AccessDenied if the account cannot see whom this member follows."""
+        """Raise AccessDenied if the account may not read this member's replication status."""
         if member.channels is None or member.group is None:
-            raise self._lacking(f"see whom {member.name} follows", self._to_watch(member))
+            raise self._missing_grants_error(
+                f"read the replication status of {member.name}", self._monitoring_grants(member)
+            )
 
     def demand_right_to_write(self, member: Member) -> None:
-        """Raises AccessDenied. Without DROP its table would stay."""
-        if 0 < (most := int(member["max_user_connections"])) < _CONNECTIONS:
-            seen = (
-                f"{self.login['user']} may have {most} connections to {member.name}, and holdfast could take them all"
-            )
-            raise access_denied(self.store.name, seen, f"Allow it {_CONNECTIONS} (`max_user_connections`).")
-        if lacking := member.lacks(self.database, _NEEDED):
-            what = f"make, fill and drop a table in the database {self.database}"
-            raise self._lacking(what, [f"{', '.join(lacking)} ON `{self.database}`.*"])
+        """Raise AccessDenied unless the account has enough connections, and may create, use and drop a test table."""
+        limit = int(member["max_user_connections"])
+        if 0 < limit < _MIN_USER_CONNECTIONS:
+            user = self.login["user"]
+            observation = f"{user} is limited to {limit} connections to {member.name}, and holdfast could use them all"
+            remedy = f"Raise the account's `max_user_connections` to {_MIN_USER_CONNECTIONS}."
+            raise access_denied(self.store.name, observation, remedy)
+        if missing := member.lacks(self.database, _REQUIRED_PRIVILEGES):
+            action = f"create, use and drop a table in the database {self.database}"
+            raise self._missing_grants_error(action, [f"{', '.join(missing)} ON `{self.database}`.*"])
 
-    def _to_watch(self, member: Member) -> list[str]:
+    def _monitoring_grants(self, member: Member) -> list[str]:
+        """Return the privileges that are needed to read this member's replication status. Galera needs none."""
         monitor = "SLAVE MONITOR" if "MariaDB" in member["version"] else "REPLICATION CLIENT"
         group = ["SELECT ON performance_schema.replication_group_members"] if member.in_group else []
         return [] if member.in_galera else [f"{monitor} ON *.*", *group]
 
-    def _lacking(self, what: str, grants: Sequence[str]) -> AccessDenied:
-        remedy = f"Run as its administrator: {self._granting(grants)}"
-        return access_denied(self.store.name, f"{self.login['user']} may not {what}", remedy)
+    def _missing_grants_error(self, action: str, grants: Sequence[str]) -> AccessDenied:
+        """Build the error for an action that the account may not perform, with the SQL that would allow it."""
+        remedy = f"Run as the database administrator: {self._grant_statements(grants)}"
+        return access_denied(self.store.name, f"{self.login['user']} may not {action}", remedy)
 
-    def _granting(self, grants: Sequence[str]) -> str:
-        return " ".join(f"GRANT {one} TO '{self.login['user']}'@'%';" for one in grants)
+    def _grant_statements(self, grants: Sequence[str]) -> str:
+        """Return the SQL that gives these privileges to holdfast's account."""
+        return " ".join(f"GRANT {grant} TO '{self.login['user']}'@'%';" for grant in grants)
 
     def unsafe_tables(self, host: str, member: Member, promises: Sequence[str]) -> list[Finding]:
-        """The team's, as far as the account sees them. Aria survives a crash, but Galera does not copy it."""
-        if self._unsafe is None:  # once: the server may open every table for it
-            if not self.rows(host, _SCHEMAS):
+        """Report the application tables whose storage engine can lose writes, among those that the account can see.
+
+        Aria counts only under Galera: it survives a crash, but is not replicated.
+        """
+        if self._unsafe_table_rows is None:  # cached, because the query may make the server open every table
+            if not self.rows(host, _ANY_SCHEMA_SQL):
+                grant = self._grant_statements([_LIST_TABLES_GRANT])
                 attach_caveat(
-                    f'The account sees no database of the store "{self.store.name}", so it is not known whether '
-                    f"their tables are InnoDB. This shows it their names, and no row: {self._granting([_TO_LIST])}"
+                    f'The account sees no database of the store "{self.store.name}", so holdfast cannot check that its '
+                    f"tables use InnoDB. To let it list tables without reading rows: {grant}"
                 )
-            self._unsafe = self.rows(host, _NOT_INNODB.format(", 'Aria'" if member.in_galera else ""))
-        return rules.detect_unsafe_tables([row["told"] for row in self._unsafe], promises)
+            self._unsafe_table_rows = self.rows(host, _NOT_INNODB.format(", 'Aria'" if member.in_galera else ""))
+        return rules.detect_unsafe_tables([row["told"] for row in self._unsafe_table_rows], promises)

@@ -1,4 +1,4 @@
-"""MySQL and MariaDB in a namespace: their members, the proxies before them, and the settings in their manifests."""
+"""Finds MySQL and MariaDB in a namespace: their members, their proxies, and the risks in their manifests."""
 
 from __future__ import annotations
 
@@ -28,48 +28,60 @@ from holdfast.plugin.discovery import (
 from holdfast.stores.mysql import rules
 from holdfast.stores.mysql.operators import recovery_switch
 
-_PORT, _GALERA_PORT = 3306, 4567
-_SERVERS = re.compile(r"^(mysql(-server)?|mariadb(-galera)?|percona(-server|-xtradb-cluster)?)\s")
+_PORT = 3306
+_GALERA_PORT = 4567
+_SERVER_IMAGES = re.compile(r"^(mysql(-server)?|mariadb(-galera)?|percona(-server|-xtradb-cluster)?)\s")
 _FAMILY = re.compile(r"^(?!.*(maxscale|router)).*(mysql|maria|percona|galera)")  # others speak its protocol, too
 _PROXIES = re.compile(r"haproxy|proxysql|maxscale|(mysql|community)-router")
 _GALERA = re.compile(r"(?im)^\s*wsrep[_-]on\s*=\s*(on|1)\b|--wsrep[_-]on\b(?!=(off|0))|gcomm://\w")
 _GROUP_REPLICATION = re.compile(
     r"(?im)^[^#\n]*group[_-]replication[_-]group[_-]name\s*=|^CLUSTER_TYPE=group-replication$"
 )
-_NO_ACCOUNT = {"secret": "holdfast-mysql/password"}
-_MAKE_ACCOUNT = "an account other than root, which holdfast refuses: make one and its Secret, as stores.md says"
+_PLACEHOLDER_ACCOUNT = {"secret": "holdfast-mysql/password"}
+_ACCOUNT_NEEDED = "an account other than root, which holdfast rejects: create one and its Secret; see stores.md"
 
 
-def server_of(one: DeclaredWorkload) -> Json | None:
-    server = one.server(_PORT, _SERVERS)
+def server_of(workload: DeclaredWorkload) -> Json | None:
+    """Return the spec of the workload's container that runs MySQL or MariaDB, or None if it has none."""
+    server = workload.server(_PORT, _SERVER_IMAGES)
     return server if server and _FAMILY.search(program_of(server)) else None
 
 
-def databases(around: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    """Each one there. A workload of replicas, or a proxy, belongs to the one that it names or shares an owner with."""
-    servers = {one: its for one in workloads if (its := server_of(one))}
-    groups = {one: [one] for one, its in servers.items() if not one.is_replica_only(its)}
-    for one in (one for one in servers if one not in groups):
-        if source := nearest(one, [first for first in groups if first.kind == one.kind]):
-            groups[source].append(one)
+def databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+    """Yield each MySQL or MariaDB among the workloads, and each external one that they connect to.
+
+    A workload of replicas or proxies belongs to the database that it refers to or shares an owner with.
+    """
+    servers = {workload: server for workload in workloads if (server := server_of(workload))}
+    groups = {
+        workload: [workload] for workload, container in servers.items() if not workload.is_replica_only(container)
+    }
+    for workload in servers:
+        if workload in groups:
+            continue
+        if source := nearest(workload, [main for main in groups if main.kind == workload.kind]):
+            groups[source].append(workload)
         else:
-            yield Found("", one.name, "a MySQL that is only a replica of another one", {}, covers=[one])
-    others, mentions = [one for one in workloads if one not in servers], Mentions(workloads)
-    proxies = [one for one in others if groups and _PROXIES.search(program_of(one.containers[0]))]
-    for first, group in groups.items():
-        before = [one for one in proxies if nearest(one, list(groups)) is first and one.kinship(first)]
-        orchestrators = [workload for workload in others if _is_orchestrator_of(workload, first)]
-        found = _found(merged(group), servers[first], before, mentions, orchestrated=bool(orchestrators))
-        yield _with_recovery(found, first)
+            yield Found("", workload.name, "a MySQL that is only a replica of another one", {}, covers=[workload])
+    others = [workload for workload in workloads if workload not in servers]
+    mentions = Mentions(workloads)
+    proxies = [workload for workload in others if groups and _PROXIES.search(program_of(workload.containers[0]))]
+    for main, group in groups.items():
+        database_proxies = [proxy for proxy in proxies if nearest(proxy, list(groups)) is main and proxy.kinship(main)]
+        orchestrators = [workload for workload in others if _is_orchestrator_of(workload, main)]
+        component = _describe_database(
+            merged(group), servers[main], database_proxies, mentions, orchestrated=bool(orchestrators)
+        )
+        yield _with_recovery(component, main)
         for workload in orchestrators:
-            if nearest(workload, list(groups)) is first:
-                what = f"the Orchestrator of {first.name}, which holdfast never stops"
-                yield Found("", workload.name, what, {}, covers=[workload])
-    yield from stores_outside(around, others, "mysql", _outside)
+            if nearest(workload, list(groups)) is main:
+                description = f"the Orchestrator of {main.name}, which holdfast never stops"
+                yield Found("", workload.name, description, {}, covers=[workload])
+    yield from stores_outside(namespace, others, "mysql", _with_external_account)
 
 
 def _is_orchestrator_of(workload: DeclaredWorkload, database: DeclaredWorkload) -> bool:
-    """Whether it is the database's failover manager. Applications are called "orchestrator", too."""
+    """Return whether the workload is this database's Orchestrator, and not just an application of that name."""
     container = workload.containers[0]
     if "orchestrator" not in program_of(container):
         return False
@@ -78,20 +90,23 @@ def _is_orchestrator_of(workload: DeclaredWorkload, database: DeclaredWorkload) 
     return bool(re.search("MySQLTopology|ORC_TOPOLOGY", workload.text(container)) and workload.kinship(database))
 
 
-def _with_recovery(found: Found, database: DeclaredWorkload) -> Found:
+def _with_recovery(component: Found, database: DeclaredWorkload) -> Found:
     """Add `recovered_by` to a Galera cluster whose operator is set to recover it."""
-    if "galera" not in found.entry:
-        return found
+    if "galera" not in component.entry:
+        return component
     switch = recovery_switch(database.around.cluster, database.around.name, database.body)
     if switch is None:
-        return found
+        return component
     if switch.enabled:
-        return replace(found, entry={**found.entry, "recovered_by": switch.recovered_by})
-    return replace(found, comments={**found.comments, "galera": switch.problem})
+        return replace(component, entry={**component.entry, "recovered_by": switch.recovered_by})
+    return replace(component, comments={**component.comments, "galera": switch.problem})
 
 
 def _failover_manager(database: DeclaredWorkload, server: Json, *, orchestrated: bool) -> str:
-    """Return what promotes a replica, or an empty string. Services come last, since operators make them optional."""
+    """Return the name of whatever promotes a replica, such as "Orchestrator", or an empty string if nothing does.
+
+    Services are the last evidence to be considered, because operators make them optional.
+    """
     owner_kind = database.owner.partition("/")[0]
     by_oracle = owner_kind == "InnoDBCluster" or "mysql.oracle.com/cluster" in database.labels
     if by_oracle or _GROUP_REPLICATION.search(database.text(server)):
@@ -110,83 +125,121 @@ def _failover_manager(database: DeclaredWorkload, server: Json, *, orchestrated:
     return "an operator" if follows_a_label(database) else ""
 
 
-def _outside(found: Found, told: Address) -> Found:
-    """With the account of the application that names it."""
-    user = {"user_from": told.user_from} if told.user_from else {"user": told.user}
-    known = {key: value for key, value in {"secret": told.password, **user, "database": told.database}.items() if value}
-    usable = told.password and told.user != "root"
-    entry = {**found.entry, "account": known if usable else _NO_ACCOUNT, **({"tls": True} if told.tls else {})}
-    lacking = [] if usable else [_MAKE_ACCOUNT if told.password else NO_LOGIN]
-    return replace(found, entry=entry, unseen=[*found.unseen, *lacking], comments=_comments(entry))
+def _with_external_account(component: Found, address: Address) -> Found:
+    """Add the application's account and TLS setting to the proposed entry of an external database."""
+    entry = dict(component.entry)
+    undetermined = list(component.unseen)
+    if address.password and address.user != "root":
+        user = {"user_from": address.user_from} if address.user_from else {"user": address.user}
+        account = {"secret": address.password, **user, "database": address.database}
+        entry["account"] = {key: value for key, value in account.items() if value}
+    else:
+        entry["account"] = _PLACEHOLDER_ACCOUNT
+        undetermined.append(_ACCOUNT_NEEDED if address.password else NO_LOGIN)
+    if address.tls:
+        entry["tls"] = True
+    return replace(component, entry=entry, unseen=undetermined, comments=_account_comment(entry))
 
 
-def _shape(one: DeclaredWorkload, server: Json, *, orchestrated: bool) -> tuple[dict[str, Any], str]:
-    """The key that says what takes over, if anything does, and the same in words."""
+def _detect_topology(workload: DeclaredWorkload, server: Json, *, orchestrated: bool) -> tuple[dict[str, Any], str]:
+    """Return the profile key for the database's failover (`galera`, `failover_by` or none), and a description."""
     name = "MariaDB" if "maria" in program_of(server) else "MySQL"
-    if one.size == 1:
+    if workload.size == 1:
         return {}, f"a single {name}, without failover"
-    if _GALERA_PORT in (its["containerPort"] for its in server.get("ports", [])) or _GALERA.search(one.text(server)):
-        return {"galera": True}, f"a {name} of {one.size} members under Galera"
-    if manager := _failover_manager(one, server, orchestrated=orchestrated):
-        return {"failover_by": manager}, f"a {name} of {one.size} members, which {manager} fails over"
-    if one.others:
-        return {}, f"a {name} primary with {one.size - 1} replica{'s' * (one.size > 2)} and no failover"
-    return {}, f"a {name} of {one.size} members, of which the first is taken for the primary"
+    ports = [port["containerPort"] for port in server.get("ports", [])]
+    if _GALERA_PORT in ports or _GALERA.search(workload.text(server)):
+        return {"galera": True}, f"a {name} of {workload.size} members under Galera"
+    if manager := _failover_manager(workload, server, orchestrated=orchestrated):
+        return {"failover_by": manager}, f"a {name} of {workload.size} members, with failover by {manager}"
+    if workload.others:
+        noun = "replicas" if workload.size > 2 else "replica"
+        return {}, f"a {name} primary with {workload.size - 1} {noun} and no failover"
+    return {}, f"a {name} of {workload.size} members, of which the first is assumed to be the primary"
 
 
-def _found(
-    one: DeclaredWorkload, server: Json, proxies: Sequence[DeclaredWorkload], mentions: Mentions, *, orchestrated: bool
+def _describe_database(
+    workload: DeclaredWorkload,
+    server: Json,
+    proxies: Sequence[DeclaredWorkload],
+    mentions: Mentions,
+    *,
+    orchestrated: bool,
 ) -> Found:
-    (shape, what), port = _shape(one, server, orchestrated=orchestrated), port_of(server, _PORT)
-    ways = [*(way for proxy in proxies for way in _through(proxy)), *_direct(one, port, shape)]
-    if not ways:
-        return Found("", one.name, f"{what}, to which no Service leads for writes", {}, covers=[one, *proxies])
-    written = [way.partition(":")[0] for way in ways]
-    services = sorted(one.leading_to(port), key=lambda its: its["metadata"]["name"] not in written)
-    entry = {**one.entry(server, _PORT), **one.reached(port, services), **one.volume(server), **shape}
-    entry["account"] = _account(one, server)
-    risks = list(rules.check_manifests(one, server, shape))
-    unseen = ["the settings that its image or operator makes: `holdfast profile check` asks the servers"]
-    unseen += [_MAKE_ACCOUNT] if entry["account"] == _NO_ACCOUNT else []
-    what += "".join(f"; applications come through {proxy.name}" for proxy in proxies)
-    closed = [
-        *one.shut_out(port),
-        *(told for its in proxies for told in its.shut_out(port_of(its.containers[0], _PORT))),
-    ]
-    found = Found("mysql", one.name, what, entry, risks, unseen, _comments(entry), [one, *proxies], closed)
-    return with_ways(found, ways, next((its["metadata"]["name"] for its in services), ""), mentions)
+    """Build the description, proposed profile entry and findings of one MySQL or MariaDB in the cluster."""
+    topology, description = _detect_topology(workload, server, orchestrated=orchestrated)
+    port = port_of(server, _PORT)
+    covers = [workload, *proxies]
+    endpoints: list[str] = []
+    for proxy in proxies:
+        endpoints += _proxy_write_services(proxy)
+    endpoints += _direct_write_endpoints(workload, port, topology)
+    if not endpoints:
+        return Found("", workload.name, f"{description}; it has no Service for writes", {}, covers=covers)
+    write_services = [endpoint.partition(":")[0] for endpoint in endpoints]
+    services = sorted(workload.leading_to(port), key=lambda service: service["metadata"]["name"] not in write_services)
+    entry = {**workload.entry(server, _PORT), **workload.reached(port, services), **workload.volume(server), **topology}
+    entry["account"] = _propose_account(workload, server)
+    risks = list(rules.check_manifests(workload, server, topology))
+    undetermined = ["the settings from its image or operator: `holdfast profile check` reads them from the servers"]
+    if entry["account"] == _PLACEHOLDER_ACCOUNT:
+        undetermined.append(_ACCOUNT_NEEDED)
+    blocking_policies = list(workload.shut_out(port))
+    for proxy in proxies:
+        description += f"; applications connect through {proxy.name}"
+        blocking_policies += proxy.shut_out(port_of(proxy.containers[0], _PORT))
+    component = Found(
+        "mysql",
+        workload.name,
+        description,
+        entry,
+        risks,
+        undetermined,
+        _account_comment(entry),
+        covers,
+        blocking_policies,
+    )
+    main_service = services[0]["metadata"]["name"] if services else ""
+    return with_ways(component, endpoints, main_service, mentions)
 
 
-def _direct(one: DeclaredWorkload, port: int, shape: Mapping[str, Any]) -> list[str]:
-    """The ways in without a proxy. Under Galera every member takes writes."""
-    ways = services_for_writes(one, port, fails_over=bool(shape))
-    if "galera" in shape:
-        balanced = (its for its in one.leading_to(port) if its["spec"].get("clusterIP") != "None")
-        ways += [one.reached(port, [its])["service"] for its in balanced if not is_for_reads(its)]
-    if not ways and not shape and (domain := one.body["spec"].get("serviceName")):
-        ways = [f"{one.name}-0.{domain}"] if domain in (its["metadata"]["name"] for its in one.services) else []
-    return ways
+def _direct_write_endpoints(workload: DeclaredWorkload, port: int, topology: Mapping[str, Any]) -> list[str]:
+    """Return the endpoints that accept writes without a proxy: Services, or else the first pod's DNS name."""
+    endpoints = services_for_writes(workload, port, fails_over=bool(topology))
+    if "galera" in topology:  # every member accepts writes
+        for service in workload.leading_to(port):
+            if service["spec"].get("clusterIP") != "None" and not is_for_reads(service):
+                endpoints.append(workload.reached(port, [service])["service"])
+    if not endpoints and not topology:
+        domain = workload.body["spec"].get("serviceName")
+        if domain and any(service["metadata"]["name"] == domain for service in workload.services):
+            return [f"{workload.name}-0.{domain}"]
+    return endpoints
 
 
-def _through(proxy: DeclaredWorkload) -> list[str]:
-    """Operators give a proxy's port for writes the server's number, and that for reads a Service of its own."""
-    balanced = (its for its in proxy.balanced if not is_for_reads(its))
-    return [
-        its["metadata"]["name"] for its in balanced if any(p["port"] == _PORT for p in its["spec"].get("ports", []))
-    ]
+def _proxy_write_services(proxy: DeclaredWorkload) -> list[str]:
+    """Return the names of a proxy's Services for writes. Operators give reads a separate Service."""
+    names: list[str] = []
+    for service in proxy.balanced:
+        if not is_for_reads(service) and any(port["port"] == _PORT for port in service["spec"].get("ports", [])):
+            names.append(service["metadata"]["name"])
+    return names
 
 
-def _account(one: DeclaredWorkload, server: Json) -> dict[str, str]:
-    """The application's, as the official images and Bitnami's make it."""
-    sources = one.sources(server)
-    password = one.password(server, ["(MYSQL|MARIADB)_PASSWORD"])[0]
-    (user, named), database = map(sources.credential, (["(MYSQL|MARIADB)_USER"], ["(MYSQL|MARIADB)_DATABASE"]))
-    name = {"user_from": user} if "/" in user else {"user": sources.settings.get(named, "")}
-    where = sources.settings.get(database[1], "")
-    usable = password and name.get("user") not in ("", "root") and re.fullmatch(r"[\w-]+", where)
-    return {"secret": password, **name, "database": where} if usable else dict(_NO_ACCOUNT)
+def _propose_account(workload: DeclaredWorkload, server: Json) -> dict[str, str]:
+    """Return the profile's `account`: the user that an official or Bitnami image creates, or else a placeholder."""
+    sources = workload.sources(server)
+    password = workload.password(server, ["(MYSQL|MARIADB)_PASSWORD"])[0]
+    user_source, user_variable = sources.credential(["(MYSQL|MARIADB)_USER"])
+    _, database_variable = sources.credential(["(MYSQL|MARIADB)_DATABASE"])
+    user = {"user_from": user_source} if "/" in user_source else {"user": sources.settings.get(user_variable, "")}
+    database = sources.settings.get(database_variable, "")
+    if password and user.get("user") not in ("", "root") and re.fullmatch(r"[\w-]+", database):
+        return {"secret": password, **user, "database": database}
+    return dict(_PLACEHOLDER_ACCOUNT)
 
 
-def _comments(entry: Mapping[str, Any]) -> dict[str, str]:
-    own = entry["account"] != _NO_ACCOUNT
-    return {"account": "the application's; holdfast may have its own" if own else "make this account and its Secret"}
+def _account_comment(entry: Mapping[str, Any]) -> dict[str, str]:
+    """Return the YAML comment for the `account` key of a proposed profile entry."""
+    if entry["account"] == _PLACEHOLDER_ACCOUNT:
+        return {"account": "create this account and its Secret"}
+    return {"account": "the application's account; you can give holdfast its own"}

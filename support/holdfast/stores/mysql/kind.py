@@ -1,4 +1,4 @@
-"""MySQL and MariaDB as a kind of store."""
+"""Registers MySQL and MariaDB as a store technology."""
 
 from __future__ import annotations
 

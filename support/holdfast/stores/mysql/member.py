@@ -1,4 +1,4 @@
-"""What one server tells of itself and of the suite's account."""
+"""What one MySQL or MariaDB server reports about itself and about holdfast's account."""
 
 from __future__ import annotations
 
@@ -14,77 +14,94 @@ _ALL = "ALL PRIVILEGES"
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """`channels` and `group` are None where the account may not see them."""
+    """A snapshot of one server's state. `channels` and `group` are None if the account may not read them."""
 
     name: str
-    values: Mapping[str, str]  # global variables, status and the account's limits, in small letters
+    values: Mapping[str, str]  # global variables, status and the account's limits, by lowercase name
     grants: Sequence[str]
     has_database: bool
-    channels: Sequence[Mapping[str, Any]] | None  # of replication
+    channels: Sequence[Mapping[str, Any]] | None  # replication channels, one for each source
     group: Sequence[Mapping[str, Any]] | None  # the members of Group Replication, as this one sees them
 
     def __getitem__(self, name: str) -> str:
+        """Return a server variable or status value, or an empty string if the server has none of this name."""
         return self.values.get(name, "")
 
     @property
     def server(self) -> str:
-        """What a confirmation calls it."""
+        """The server's "<hostname>:<port>", by which the writer records who confirmed a write."""
         return f"{self['hostname']}:{self['port']}"
 
     @property
     def in_galera(self) -> bool:
+        """Whether the server is a member of a Galera cluster."""
         return self["wsrep_provider"] not in ("", "none") and self["wsrep_on"] != "OFF"
 
     @property
     def in_group(self) -> bool:
+        """Whether the server is configured for Group Replication."""
         return bool(self["group_replication_group_name"])
 
     @property
     def writable(self) -> bool:
+        """Whether both `read_only` and `innodb_read_only` are off."""
         return self["read_only"] == "OFF" and self["innodb_read_only"] != "ON"
 
     @property
     def replicates(self) -> bool:
-        """MariaDB tells that to any account."""
-        running = (one["io"] != "No" or one["sql"] != "No" for one in self.channels or ())
+        """Whether a replication thread is running. MariaDB reports this even to an account without privileges."""
+        running = (channel["io"] != "No" or channel["sql"] != "No" for channel in self.channels or ())
         return any(running) or self["slaves_running"] not in ("", "0")
 
     @property
     def may_replicate(self) -> bool:
-        """Whether it could be a replica without the account seeing that. A MariaDB tells if it has ever been one."""
+        """Whether the server could be a replica although the account cannot see its replication status.
+
+        A MariaDB with an empty `gtid_slave_pos` has never been a replica.
+        """
         return self.channels is None and self.values.get("gtid_slave_pos") != ""
 
     @property
     def group_state(self) -> str:
-        """ONLINE only if it reaches a majority, too."""
-        states = [one["state"] for one in self.group or ()]
-        own = next((str(one["state"]) for one in self.group or () if one["own"]), "OFFLINE")
-        return "without a majority" if own == "ONLINE" and 2 * states.count("UNREACHABLE") >= len(states) else own
+        """The member's Group Replication state, such as "ONLINE", or "without a majority" if it has lost
+        its quorum.
+        """
+        states = [peer["state"] for peer in self.group or ()]
+        state = next((str(peer["state"]) for peer in self.group or () if peer["own"]), "OFFLINE")
+        return "without a majority" if state == "ONLINE" and 2 * states.count("UNREACHABLE") >= len(states) else state
 
     def galera_option(self, name: str) -> str:
-        found = re.search(rf"(?:^|;)\s*{re.escape(name)} = ([^;]*)", self["wsrep_provider_options"])
-        return found[1].lower() if found else ""
+        """Return one option of `wsrep_provider_options` in lowercase, or an empty string if it is not set."""
+        match = re.search(rf"(?:^|;)\s*{re.escape(name)} = ([^;]*)", self["wsrep_provider_options"])
+        return match[1].lower() if match else ""
 
-    def semi_sync(self, ending: str) -> tuple[str, str]:
-        """The name and the value of a setting of the source, which MySQL 8.0.26 has renamed."""
-        names = [f"rpl_semi_sync_master_{ending}", f"rpl_semi_sync_source_{ending}".replace("slave", "replica")]
-        name = next((one for one in names if one in self.values), names["MariaDB" not in self["version"]])
+    def semi_sync(self, suffix: str) -> tuple[str, str]:
+        """Return the name and value of `rpl_semi_sync_master_<suffix>`, or of its new name since MySQL 8.0.26."""
+        old_name = f"rpl_semi_sync_master_{suffix}"
+        new_name = f"rpl_semi_sync_source_{suffix}".replace("slave", "replica")
+        default_name = old_name if "MariaDB" in self["version"] else new_name
+        name = next((candidate for candidate in (old_name, new_name) if candidate in self.values), default_name)
         return name, self[name]
 
     def privileges(self, database: str = "") -> set[str]:
-        """Those on all databases, and on this one. Those of the active roles count."""
-        found: dict[str, set[str]] = {"GRANT": set(), "REVOKE": set()}
-        for verb, named, pattern, _ in (one.groups() for one in map(_GRANT.fullmatch, self.grants) if one):
-            like = re.sub(r"\\?.", lambda one: _WILDCARDS.get(one[0], re.escape(one[0][-1])), pattern)
-            if pattern == "*" or (database and re.fullmatch(like, database)):
-                found[verb] |= {one.strip() for one in named.split(",")}
-        return found["GRANT"] - found["REVOKE"]
+        """Return the account's global privileges and those on `database`, including those of its active roles."""
+        by_verb: dict[str, set[str]] = {"GRANT": set(), "REVOKE": set()}
+        for grant in self.grants:
+            match = _GRANT.fullmatch(grant)
+            if not match:
+                continue
+            verb, privileges, like_pattern, _ = match.groups()
+            regex = re.sub(r"\\?.", lambda token: _WILDCARDS.get(token[0], re.escape(token[0][-1])), like_pattern)
+            if like_pattern == "*" or (database and re.fullmatch(regex, database)):
+                by_verb[verb] |= {privilege.strip() for privilege in privileges.split(",")}
+        return by_verb["GRANT"] - by_verb["REVOKE"]
 
     def lacks(self, database: str, needed: Sequence[str]) -> list[str]:
+        """Return the `needed` privileges that the account does not have on `database`."""
         held = self.privileges(database)
-        return [] if _ALL in held else [one for one in needed if one not in held]
+        return [] if _ALL in held else [privilege for privilege in needed if privilege not in held]
 
     @property
     def overrides(self) -> list[str]:
-        """The privileges by which the account writes through `read_only`."""
+        """The account's privileges that let it write even when `read_only` is on."""
         return sorted(self.privileges() & {_ALL, "SUPER", "READ_ONLY ADMIN", "CONNECTION_ADMIN"})

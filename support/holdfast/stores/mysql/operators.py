@@ -19,23 +19,23 @@ class RecoverySwitch:
 
     @property
     def recovered_by(self) -> str:
-        """The value for the profile's key, once the switch has been seen to be on."""
+        """The value to propose for `recovered_by` in the profile: the operator's name and its setting."""
         return f"{self.operator} ({self.field})"
 
     @property
     def problem(self) -> str:
-        """Why the operator cannot be relied on, and what to do. Empty if the switch is on."""
+        """A message that says why automatic recovery cannot be relied on, and what to do. Empty if it is enabled."""
         if self.enabled:
             return ""
         state = "cannot be read" if self.enabled is None else "is off"
         return (
-            f"{self.field} of the {self.resource} {state}, so Galera may wait for a person after a total outage; "
+            f"{self.field} of the {self.resource} {state}, so Galera may need a manual bootstrap after a total outage; "
             f"once that setting is on, set `recovered_by: {self.recovered_by}`"
         )
 
 
 def recovery_switch(cluster: Cluster | None, namespace: str, workload: Json) -> RecoverySwitch | None:
-    """Return the switch of the operator that owns this StatefulSet, or None if no known operator does."""
+    """Return the auto-recovery setting of the operator that owns this StatefulSet, or None if no known one does."""
     for owner in workload["metadata"].get("ownerReferences") or ():
         resource = f"{owner['kind']} {owner['name']}"
         if owner["kind"] == "PerconaXtraDBCluster":
@@ -50,15 +50,19 @@ def recovery_switch(cluster: Cluster | None, namespace: str, workload: Json) -> 
 
 
 def _mariadb_recovers(spec: Json) -> bool:
-    """Recovery is on without a `recovery` section, but off in a section that lacks `enabled`."""
+    """Return whether a MariaDB resource enables Galera recovery.
+
+    It is on without a `recovery` section, but off in a section that lacks `enabled`.
+    """
     recovery = spec.get("galera", {}).get("recovery")
     return recovery is None or bool(recovery.get("enabled"))
 
 
-def _read_spec(cluster: Cluster | None, namespace: str, owner: Json, usual_api: str) -> Json | None:
+def _read_spec(cluster: Cluster | None, namespace: str, owner: Json, default_api_version: str) -> Json | None:
+    """Return the spec of the custom resource that an ownerReference points to, or None if it cannot be read."""
     if cluster is None:
         return None
-    kind = f"{owner.get('apiVersion', usual_api)}/{owner['kind'].lower()}s"
+    kind = f"{owner.get('apiVersion', default_api_version)}/{owner['kind'].lower()}s"
     try:
         spec: Json | None = cluster.get(kind, owner["name"], namespace).get("spec")
     except ApiError:

@@ -1,4 +1,4 @@
-"""A MySQL or a MariaDB outside the cluster, asked through its one address."""
+"""The store class for a MySQL or MariaDB outside the cluster, which is reached through a single address."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from holdfast.stores.mysql.section import MysqlSection
 
 
 class OutsideMysql(OutsideStore, ReportsConnectionLimits):
-    """One entry with `external`."""
+    """A MySQL or MariaDB whose profile entry has `external`, such as a managed database."""
 
     entry: MysqlSection
     _table: table.OwnTable
@@ -41,53 +41,67 @@ class OutsideMysql(OutsideStore, ReportsConnectionLimits):
         self.client.guard = {"outside": True}
 
     def identify(self, within: float) -> Identity:
+        """Return which server is behind the address now, and whether it is a primary."""
         try:
-            who = self.client.ask("who", self.address.host, within)
+            response = self.client.ask("who", self.address.host, within)
         except Failed as failed:
             raise self.client.refusal(str(self.address), failed) or NoAnswer(failed.error) from failed
-        return Identity(who["server"], who["primary"])
+        return Identity(response["server"], response["primary"])
 
     def connection_limits(self) -> list[ConnectionLimit]:
+        """Return the server's `max_connections` and how many are in use."""
         return [self.client.connection_limit(str(self.address), self.address.host)]
 
-    def _primary(self) -> Member:
-        """Raises Unknown when the address leads to none, and AccessDenied for an account such as root."""
+    def _fetch_primary(self) -> Member:
+        """Return the state of the server behind the address.
+
+        Raise Unknown if it is not a primary, and AccessDenied if writing would be unsafe, for example as root.
+        """
         self.identity()
-        members, failed = self.client.members({str(self.address): self.address.host})
-        for failure in failed.values():
-            raise failure
-        self.client.demand_harmless(members[0])
-        if members[0].writable and members[0].replicates:
-            seen = f"{self.address} replicates from another server, so a write of holdfast could break that"
-            raise access_denied(self.name, seen, "Put the primary's name into `external.host`.")
-        if members[0].channels is not None:
-            self.client.guard["version"] = members[0]["version"]
+        members, failures = self.client.members({str(self.address): self.address.host})
+        if failures:
+            raise failures[str(self.address)]
+        server = members[0]
+        self.client.demand_harmless(server)
+        if server.writable and server.replicates:
+            observation = f"{self.address} replicates from another server, so a test write could break replication"
+            raise access_denied(self.name, observation, "Set `external.host` to the primary's host name.")
+        if server.channels is not None:
+            self.client.guard["version"] = server["version"]
         if not self.identity().primary:
-            raise Unknown(f"{self.address} leads to no primary")
-        return members[0]
+            raise Unknown(f"the server at {self.address} is not a primary")
+        return server
 
     def try_out(self) -> list[str]:
-        """Where test data is allowed, the account must be able to make its table."""
-        if not (wrong := super().try_out()):
-            member = self._primary()
+        """Report problems for `holdfast profile check`. If test data is allowed, also check the write privileges."""
+        problems = super().try_out()
+        if not problems:
+            member = self._fetch_primary()
             if not self.system.profile.allow.why_no_test_data(self.address.host):
                 table.OwnTable(self.client, [member])
-        return wrong
+        return problems
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """How its provider copies it, as by mirrored disks, SQL does not tell; so only semi-sync that is on counts."""
+        """Return the settings that could lose a confirmed write.
+
+        Semi-synchronous replication is checked only if it is on, because a provider may replicate in ways that SQL does
+        not show, such as mirrored disks.
+        """
         del deadline
-        member, promises = self._primary(), self.at_risk[Stops.PRIMARY]
-        return [
-            *rules.detect_unflushed(member, promises),
-            *(rules.detect_weak_replication(member, promises) if member.semi_sync("enabled")[1] == "ON" else ()),
-            *rules.detect_ignored_quorum(member, promises),
-            *self.client.unsafe_tables(self.address.host, member, promises),
-        ]
+        member = self._fetch_primary()
+        promises = self.at_risk[Stops.PRIMARY]
+        risks: list[str] = list(rules.detect_unflushed(member, promises))
+        _, semi_sync_enabled = member.semi_sync("enabled")
+        if semi_sync_enabled == "ON":
+            risks += rules.detect_weak_replication(member, promises)
+        risks += rules.detect_ignored_quorum(member, promises)
+        risks += self.client.unsafe_tables(self.address.host, member, promises)
+        return risks
 
     def start_writers(self) -> Traffic:
+        """Create the test table, register its removal, and start inserting rows into it."""
         host, port = self.address.host, self.address.port
-        test_table = self._table = table.OwnTable(self.client, [self._primary()])
+        test_table = self._table = table.OwnTable(self.client, [self._fetch_primary()])
         test_table.make(host, lambda: [host])
         plan = ProbePlan(
             [test_table.writer(DIRECT, self.system.capped(self.rate), host, port)],
@@ -98,13 +112,16 @@ class OutsideMysql(OutsideStore, ReportsConnectionLimits):
         return Writers(self.system.observer.start(plan), test_table.ledger, DIRECT, members=self, specification=spec)
 
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
-        """Only a primary is read: a former one has what its successor may lack."""
+        """Read the test rows, but only from a primary: a demoted server may have rows that its successor lacks."""
         del traffic
         return self._table.rows(self.address.host, of_primary=True)
 
     def remove_own_data(self) -> str:
-        """Without consent to test data, a table there is that of another team's run."""
+        """Drop the test tables that earlier runs left behind. Return a description of them, or "" if none.
+
+        Do nothing if the profile does not allow test data there, because any such table is then another team's.
+        """
         if self.system.profile.allow.why_no_test_data(self.address.host):
             return ""
-        self._primary()
+        self._fetch_primary()
         return table.remove_all(self.client, self.address.host)

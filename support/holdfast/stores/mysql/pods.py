@@ -1,4 +1,4 @@
-"""What every MySQL or MariaDB in the cluster has, whatever its shape: members, settings and writers."""
+"""The base class for MySQL and MariaDB in the cluster: the members, settings and writers of every topology."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from holdfast.plugin.store import (
     ConnectionLimit,
     Deadline,
     ExplainsLostWrites,
+    Finding,
     Installation,
     LedgerVerdict,
     Pod,
@@ -39,29 +40,29 @@ from holdfast.stores.mysql.member import Member
 from holdfast.stores.mysql.section import MysqlSection
 from holdfast.stores.mysql.startup import configured_value
 
-_RATE = 10.0  # steady writes a second, each of which takes a connection for as long as it hangs
-_COPIED_S = 20.0  # seconds for a row to reach every member at rest
+_WRITES_PER_S = 10.0  # kept low, because each write holds a connection for as long as it hangs
+_REPLICATION_TIMEOUT_S = 20.0  # for a row to reach every member while no fault is active
 
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """One look at all members."""
+    """The state of all members at one moment."""
 
     pods: dict[str, Pod]
-    members: list[Member]  # that have answered
-    silent: dict[str, str]  # name -> the complaint
-    missing: list[str]  # the complaints about them, and about too few pods
+    members: list[Member]  # those that responded
+    silent: dict[str, str]  # pod name -> why it did not respond
+    missing: list[str]  # the same messages, and one more if there are too few pods
 
     def ip(self, member: Member) -> str:
         return self.pods[member.name].ip
 
 
 class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, ReportsConnectionLimits, WritesToMember):
-    """A subclass says which members take writes."""
+    """A MySQL or MariaDB that runs in the cluster. Subclasses decide which members accept writes."""
 
     entry: MysqlSection
     _table: table.OwnTable
-    _risked: Sequence[str] = ()
+    _risks_before_fault: Sequence[str] = ()
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
@@ -70,46 +71,60 @@ class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, Repor
 
     @abstractmethod
     def writing(self, view: View) -> list[Member]:
-        """The members that take writes now. Raises Unknown when there is none."""
+        """Return the members that currently accept writes. Raise Unknown if there is none."""
 
     def demand_shape(self, view: View) -> None:
-        """Raises Unknown or AccessDenied when the servers are not what the profile says."""
+        """Raise AccessDenied if the servers' topology does not match the profile, or if the account is
+        unsafe to use.
+        """
         for member in view.members:
             self.client.demand_harmless(member)
             if member.in_galera != self.entry.galera:
                 remedy = "Set `galera: true`" if member.in_galera else "Remove `galera`"
-                seen = f"{member.name} is {'a' if member.in_galera else 'no'} member of a Galera cluster"
-                raise access_denied(self.name, seen, f"{remedy} in the profile.")
+                verb = "is" if member.in_galera else "is not"
+                observation = f"{member.name} {verb} a member of a Galera cluster"
+                raise access_denied(self.name, observation, f"{remedy} in the profile.")
 
     def view(self) -> View:
-        """Until all have answered once, a refusal is the suite's trouble; later it is the member's."""
-        pods, first = self.holders(), not self._access.proven
-        members, failed = self.client.members({pod.name: pod.ip for pod in pods if pod.ip})
-        silent = {pod.name: f"{pod.name} has no address" for pod in pods if not pod.ip}
-        silent |= {name: str(one) for name, one in failed.items()}
-        few = [f"{len(pods)} members instead of {self.entry.least}"] if len(pods) < self.entry.least else []
-        view = View({pod.name: pod for pod in pods}, members, silent, [*silent.values(), *few])
-        self.aliases |= {one.server: one.name for one in members}
-        if first:
-            for name, one in failed.items():
-                if view.pods[name].ready and (refusal := self.client.refusal(name, one)):
-                    raise refusal
+        """Query the current state of every member.
+
+        A rejected login raises AccessDenied until all members have responded once. After that, it counts as a failure
+        of the member.
+        """
+        pods = self.holders()
+        access_is_proven = self._access.proven
+        members, failures = self.client.members({pod.name: pod.ip for pod in pods if pod.ip})
+        errors = {pod.name: f"{pod.name} has no IP address" for pod in pods if not pod.ip}
+        errors |= {name: str(failure) for name, failure in failures.items()}
+        missing = list(errors.values())
+        if len(pods) < self.entry.least:
+            missing.append(f"{len(pods)} members instead of {self.entry.least}")
+        view = View({pod.name: pod for pod in pods}, members, errors, missing)
+        self.aliases |= {member.server: member.name for member in members}
+        if not access_is_proven:
+            for name, failure in failures.items():
+                if view.pods[name].ready and (denial := self.client.refusal(name, failure)):
+                    raise denial
             self.demand_shape(view)
-        self._access.judge(pods, silent)
+        self._access.judge(pods, errors)
         return view
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """Of the members that write, or may come to."""
+        """Return the settings that could lose a confirmed write, on every member that is or may become a primary."""
         del deadline
-        view, promises = self.view(), self.at_risk[Stops.PRIMARY]
-        first = self.writing(view)[0]
-        members = view.members if self.entry.failover else [first]
+        view = self.view()
+        promises = self.at_risk[Stops.PRIMARY]
+        primary = self.writing(view)[0]
+        members = view.members if self.entry.failover else [primary]
+        unflushed: list[Finding] = []
+        for member in members:
+            unflushed += rules.detect_unflushed(member, promises)
         return [
-            *rules.merge_members(found for one in members for found in rules.detect_unflushed(one, promises)),
-            *self._restart_risks(first, promises),
+            *rules.merge_members(unflushed),
+            *self._restart_risks(primary, promises),
             *self.copy_risks(view),
-            *self.client.unsafe_tables(view.ip(first), first, promises),
-            *self.not_persistent([view.pods[one.name] for one in members]),
+            *self.client.unsafe_tables(view.ip(primary), primary, promises),
+            *self.not_persistent([view.pods[member.name] for member in members]),
         ]
 
     def _restart_risks(self, member: Member, promises: Sequence[str]) -> Iterable[str]:
@@ -121,82 +136,100 @@ class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, Repor
 
     @abstractmethod
     def copy_risks(self, view: View) -> Iterable[str]:
-        """The settings by which a write is confirmed that the other members may never get."""
+        """Return the replication settings under which a confirmed write may never reach the other members."""
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
-        """The settings from before the fault."""
-        return self._risked if any(one.lost for one in verdicts) else ()
+        """Return the risky settings from before the fault as the likely causes, if any write was lost."""
+        return self._risks_before_fault if any(verdict.lost for verdict in verdicts) else ()
 
     def try_out(self) -> list[str]:
-        """Also on every way in, and whether the account could make its table."""
-        if wrong := super().try_out():
-            return wrong
+        """Check the members, the write privileges and each endpoint for `holdfast profile check`. Return problems."""
+        if problems := super().try_out():
+            return problems
         view = self.view()
-        table.OwnTable(self.client, view.members)
-        return list(filter(None, (self._astray(way, view) for way in self.entry.ways)))
+        table.OwnTable(self.client, view.members)  # only checks that the table could be created
+        return list(filter(None, (self._check_write_endpoint(endpoint, view) for endpoint in self.entry.ways)))
 
-    def _astray(self, way: Way, view: View) -> str:
+    def _check_write_endpoint(self, endpoint: Way, view: View) -> str:
+        """Return a message if the endpoint does not lead to a writable member, or else an empty string."""
         try:
-            server = self.client.ask("who", self._host(way), port=way.port)["server"]
+            server = self.client.ask("who", self._endpoint_host(endpoint), port=endpoint.port)["server"]
         except Failed as failed:
-            return f"no member answers {way.title}: {failed.error}; correct `writes_to`, or mend that way"
-        if server in [one.server for one in self.writing(view)]:
+            return f"no member responds {endpoint.title}: {failed.error}; correct `writes_to`, or fix that endpoint"
+        if server in [member.server for member in self.writing(view)]:
             return ""
-        who = f"the replica {self.aliases[server]}" if server in self.aliases else "a server that is no member"
-        return f"{who} answers {way.title}; name only ways for writes (key `writes_to`)"
+        responder = f"the replica {self.aliases[server]}" if server in self.aliases else "a server that is not a member"
+        return f"{responder} responds {endpoint.title}; list only endpoints for writes in `writes_to`"
 
-    def _host(self, way: Way) -> str:
-        return f"{way.name}.{self.system.namespace}"
+    def _endpoint_host(self, endpoint: Way) -> str:
+        """Return the endpoint's DNS name, qualified with the namespace."""
+        return f"{endpoint.name}.{self.system.namespace}"
 
     def write(self) -> Traffic:
-        """Rows into a table of its own, once that has reached every member."""
-        reason = "the database is not whole, so holdfast has made no table"
+        """Create the test table, wait until every member has it, and start inserting rows through each endpoint."""
+        reason = "the database is not healthy, so holdfast did not create its test table"
         await_none(self.unsettled, LOOK_S, reason)
-        view, first = self.view(), self.entry.ways[0]
-        own = self._table = table.OwnTable(self.client, view.members)
-        self._risked = self.risks(Deadline(LOOK_S))
-        own.make(view.ip(self.writing(view)[0]), self._writing_hosts)
+        view = self.view()
+        main_endpoint = self.entry.ways[0]
+        test_table = self._table = table.OwnTable(self.client, view.members)
+        self._risks_before_fault = self.risks(Deadline(LOOK_S))
+        test_table.make(view.ip(self.writing(view)[0]), self._writable_member_ips)
         self.await_copies(
-            _COPIED_S,
-            f"holdfast's table in the database {self.client.database} does not reach every member",
-            "If a filter of the replication leaves it out, name one that is copied (`account.database`).",
+            _REPLICATION_TIMEOUT_S,
+            f"holdfast's test table in the database {self.client.database} was not replicated to every member",
+            "If a replication filter excludes that database, set `account.database` to one that is replicated.",
         )
 
-        def writer(way: Way, name: str, rate: float) -> StoreProbe:
-            return own.writer(name, rate, self._host(way), way.port)
+        def writer_spec(endpoint: Way, name: str, rate: float) -> StoreProbe:
+            return test_table.writer(name, rate, self._endpoint_host(endpoint), endpoint.port)
 
-        left = [own.left(self._host(first), first.port)]
-        return WayWriters.start(self, self.entry.ways, writer, ledger=own.ledger, leading=DIRECT, rate=_RATE, left=left)
+        cleanup_requests = [test_table.left(self._endpoint_host(main_endpoint), main_endpoint.port)]
+        return WayWriters.start(
+            self,
+            self.entry.ways,
+            writer_spec,
+            ledger=test_table.ledger,
+            leading=DIRECT,
+            rate=_WRITES_PER_S,
+            left=cleanup_requests,
+        )
 
     def await_copies(self, within: float, reason: str, remedy: str = "") -> None:
-        """Raises Unknown unless every member soon has all that the first one has now."""
-        if not self._table.mark(self._writing_hosts()[0]):
-            return  # it has lost even the table, which the ledger will tell
+        """Write a marker row, and wait until every member has it. Raise Unknown with `reason` after
+        `within` seconds.
+        """
+        if not self._table.mark(self._writable_member_ips()[0]):
+            return  # the table itself is lost, which the check for lost writes will report
 
-        def behind(_: Deadline) -> list[str]:
+        def describe_lagging(_: Deadline) -> list[str]:
             return [f"{pod.name} lacks the last row" for pod in self.holders() if not self._table.has_mark(pod.ip)]
 
-        await_none(behind, within, reason, remedy)
+        await_none(describe_lagging, within, reason, remedy)
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
+        """Return each ready member's `max_connections` and how many are in use."""
         return [self.client.connection_limit(pod.name, pod.ip) for pod in self.ready_pods()]
 
-    def _writing_hosts(self) -> list[str]:
+    def _writable_member_ips(self) -> list[str]:
         view = self.view()
-        return [view.ip(one) for one in self.writing(view)]
+        return [view.ip(member) for member in self.writing(view)]
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
-        probe = self._table.writer(MINORITY, self.system.capped(_RATE), pod.ip, self.entry.port, keeps=True)
+        """Start a writer that stays connected to this member, and return its probe's name."""
+        probe = self._table.writer(MINORITY, self.system.capped(_WRITES_PER_S), pod.ip, self.entry.port, keeps=True)
         return start_member_writer(self, traffic, pod, probe)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
+        """Read the scenario's test rows back from one member."""
         del traffic
         return self._table.rows(pod.ip)
 
     def remove_own_data(self) -> str:
-        if wrong := self.unsettled(Deadline(LOOK_S)):
-            raise Unknown(f"it is not whole: {wrong[0]}")
-        return table.remove_all(self.client, self._writing_hosts()[0])
+        """Drop the test tables that earlier runs left behind. Return a description of them, or "" if none."""
+        if problems := self.unsettled(Deadline(LOOK_S)):
+            raise Unknown(f"the database is not healthy: {problems[0]}")
+        return table.remove_all(self.client, self._writable_member_ips()[0])
 
     def data_folders(self, pod: Pod) -> list[str]:
+        """Return the member's `datadir`."""
         return [self.client.rows(pod.ip, "SELECT @@datadir AS folder")[0]["folder"].rstrip("/")]

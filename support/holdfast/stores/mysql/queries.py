@@ -1,4 +1,4 @@
-"""Connections and questions to a MySQL or a MariaDB. It runs in the observer's pod."""
+"""Connections and queries to MySQL or MariaDB, which run in the observer's pod."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ _GROUP = """SELECT MEMBER_STATE AS state, MEMBER_ID = @@server_uuid AS own
 _STARTED = """(SELECT CAST(UNIX_TIMESTAMP() - VARIABLE_VALUE AS UNSIGNED) FROM /*M! information_schema.GLOBAL_STATUS */
   /*!50700 performance_schema.global_status */ WHERE VARIABLE_NAME = 'Uptime')"""
 _SESSION = "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', sql_select_limit = 18446744073709551615"
-_FORBIDDEN = (1044, 1142, 1227)
-_NO_PLUGIN = 2059
+_ACCESS_DENIED_CODES = (1044, 1142, 1227)
+_AUTH_PLUGIN_ERROR_CODE = 2059
 _SYNC_BINLOG_ORIGIN = """SELECT GLOBAL_VALUE_ORIGIN AS origin FROM information_schema.SYSTEM_VARIABLES
   WHERE VARIABLE_NAME = 'SYNC_BINLOG'"""
 
@@ -51,6 +51,7 @@ class Connection(pymysql.Connection):  # type: ignore[misc]
         super().__init__(**options)
 
     def _request_authentication(self) -> None:
+        """Fall back to plain text, or fail, if the server offers no TLS. Then let PyMySQL log in."""
         if not self.server_capabilities & CLIENT.SSL:
             if self._requires_tls:
                 message = "SSL is required but the server doesn't support it"
@@ -60,123 +61,145 @@ class Connection(pymysql.Connection):  # type: ignore[misc]
         super()._request_authentication()
 
 
-def connect(told: Told, within: float) -> Connection:
-    """Opens no database: a member may lack it."""
-    tls: Json = {"ssl": tls_context(told["tls"] or {}), "requires_tls": told["tls"] is not None}
-    account = {"user": told["user"], "password": told["password"].encode(), "program_name": "holdfast"}
-    limits: Json = {"connect_timeout": within, "read_timeout": within, "write_timeout": within}
-    session = {
-        "init_command": _SESSION,
-        "autocommit": None,
-        "cursorclass": DictCursor,
-    }  # whatever the server's defaults
+def connect(request: Told, within: float) -> Connection:
+    """Connect and log in, with timeouts of `within` seconds. Select no database, because a member may lack it."""
+    tls: Json = {"ssl": tls_context(request["tls"] or {}), "requires_tls": request["tls"] is not None}
+    account = {"user": request["user"], "password": request["password"].encode(), "program_name": "holdfast"}
+    timeouts: Json = {"connect_timeout": within, "read_timeout": within, "write_timeout": within}
+    # The init command makes the session independent of the server's defaults.
+    session = {"init_command": _SESSION, "autocommit": None, "cursorclass": DictCursor}
     try:
-        return Connection(host=told["host"], port=told["port"], **tls, **account, **limits, **session)
+        return Connection(host=request["host"], port=request["port"], **tls, **account, **timeouts, **session)
     except RuntimeError as error:  # ed25519 and the like need native packages
-        raise pymysql.OperationalError(_NO_PLUGIN, str(error)) from error
+        raise pymysql.OperationalError(_AUTH_PLUGIN_ERROR_CODE, str(error)) from error
 
 
 def run(connection: Connection, statement: str, *values: object) -> list[Json]:
+    """Execute one SQL statement with these parameters, and return its rows."""
     with connection.cursor() as cursor:
         cursor.execute(statement, values or None)
         return list(cursor.fetchall())
 
 
-def begin(connection: Connection, told: Told) -> Json:
-    """Opens a transaction, which a proxy keeps on the primary, and tells who answers and whether it is a replica."""
+def begin(connection: Connection, request: Told) -> Json:
+    """Begin a transaction, which makes a proxy stay on the primary. Return the "server" name and if it is "primary".
+
+    The request may have `version` if the account can read the replication status, `fixed` if even a stopped channel
+    marks a replica, and `outside` for an external server, whose name then includes its start time.
+    """
     connection.begin()
-    started = f", ' (started at ', {_STARTED}, ')'" if told.get("outside") else ""
+    started = f", ' (started at ', {_STARTED}, ')'" if request.get("outside") else ""
     name = f"CONCAT(@@hostname, ':', @@port{started})"
-    (who,) = run(connection, f"SELECT {name} AS server, @@read_only AS locked, @@innodb_read_only AS frozen")
-    channels = _channels(connection, told["version"]) if told.get("version") else []
-    follows = any(told.get("fixed") or one["io"] != "No" or one["sql"] != "No" for one in channels)
-    if told.get("outside") and not told.get("version"):  # MariaDB tells this much to any account
-        follows = any(row["Value"] != "0" for row in run(connection, "SHOW GLOBAL STATUS LIKE 'Slaves_running'"))
-    read_only = not {str(who["locked"]), str(who["frozen"])} <= {"0", "OFF"}
-    return {"server": who["server"], "primary": not (read_only or follows)}
+    (status,) = run(connection, f"SELECT {name} AS server, @@read_only AS locked, @@innodb_read_only AS frozen")
+    channels = _read_replication_channels(connection, request["version"]) if request.get("version") else []
+    is_replica = any(request.get("fixed") or channel["io"] != "No" or channel["sql"] != "No" for channel in channels)
+    if request.get("outside") and not request.get("version"):  # MariaDB shows this counter to any account
+        is_replica = any(row["Value"] != "0" for row in run(connection, "SHOW GLOBAL STATUS LIKE 'Slaves_running'"))
+    read_only = not {str(status["locked"]), str(status["frozen"])} <= {"0", "OFF"}
+    return {"server": status["server"], "primary": not (read_only or is_replica)}
 
 
 def words(error: Exception) -> str:
+    """Return a PyMySQL error as "<code> <message>", or its class name if it has neither."""
     return " ".join(map(str, error.args)) or type(error).__name__
 
 
-def _channels(connection: Connection, version: str) -> list[Json]:
-    """Its sources. The statement and its columns were renamed in MySQL 8.0.22."""
-    old = tuple(int(part) for part in version.partition("-")[0].split(".")[:3]) < (8, 0, 22)
-    rows = run(connection, f"SHOW {'ALL SLAVES' if 'MariaDB' in version else 'SLAVE' if old else 'REPLICA'} STATUS")
-    return [
-        {
+def _read_replication_channels(connection: Connection, version: str) -> list[Json]:
+    """Return the source, thread states, lag and error number of each of the server's replication channels."""
+    version_numbers = tuple(int(part) for part in version.partition("-")[0].split(".")[:3])
+    if "MariaDB" in version:
+        statement = "SHOW ALL SLAVES STATUS"
+    elif version_numbers < (8, 0, 22):
+        statement = "SHOW SLAVE STATUS"
+    else:
+        statement = "SHOW REPLICA STATUS"
+    channels: list[Json] = []
+    for raw_row in run(connection, statement):
+        row = {_legacy_column_name(name): value for name, value in raw_row.items()}
+        channel = {
             "source": str(row["master_server_id"]),
             "io": row["slave_io_running"],
             "sql": row["slave_sql_running"],
             "behind": row["seconds_behind_master"] or 0,
             "errno": row["last_sql_errno"] or row["last_io_errno"],  # not its text, which may quote the team's data
         }
-        for row in ({_plain(name): value for name, value in one.items()} for one in rows)
-    ]
+        channels.append(channel)
+    return channels
 
 
-def _plain(name: str) -> str:
+def _legacy_column_name(name: str) -> str:
+    """Return a replication status column's name in lowercase, as it was before MySQL 8.0.22 renamed it."""
     return name.lower().replace("replica_", "slave_").replace("source", "master")
 
 
-def _if_allowed(read: Callable[[], list[Json]]) -> list[Json] | None:
+def _read_if_allowed(read: Callable[[], list[Json]]) -> list[Json] | None:
+    """Return the rows from `read`, or None if the account lacks the privilege for it."""
     try:
         return read()
     except pymysql.Error as error:
-        if error.args[0] not in _FORBIDDEN:
+        if error.args[0] not in _ACCESS_DENIED_CODES:
             raise
     return None
 
 
-def _state(connection: Connection, told: Told) -> Json:
-    listed = [*run(connection, _VARIABLES), *run(connection, _STATUS)]
-    values = {row["Variable_name"].lower(): row["Value"] for row in listed}
-    grants = [str(line).partition(" TO ")[0] for row in run(connection, "SHOW GRANTS") for line in row.values()]
-    grouped, schemas = values.get("group_replication_group_name"), run(connection, "SHOW DATABASES")
-    account = _if_allowed(lambda: run(connection, "SHOW CREATE USER CURRENT_USER()"))
-    values |= {name.lower(): most for name, most in re.findall(r"\b(MAX_\w+_PER_HOUR) (\d+)", str(account))}
+def _read_server_state(connection: Connection, request: Told) -> Json:
+    """Return the server's variables and replication status, and the account's grants, as the fields of a `Member`."""
+    variables = [*run(connection, _VARIABLES), *run(connection, _STATUS)]
+    values = {row["Variable_name"].lower(): row["Value"] for row in variables}
+    grants: list[str] = []
+    for row in run(connection, "SHOW GRANTS"):
+        grants.extend(str(grant).partition(" TO ")[0] for grant in row.values())
+    group_name = values.get("group_replication_group_name")
+    schemas = run(connection, "SHOW DATABASES")
+    account = _read_if_allowed(lambda: run(connection, "SHOW CREATE USER CURRENT_USER()"))
+    values |= {name.lower(): limit for name, limit in re.findall(r"\b(MAX_\w+_PER_HOUR) (\d+)", str(account))}
     values["max_user_connections"] = str(run(connection, "SELECT @@max_user_connections AS most")[0]["most"])
     if "MariaDB" in values["version"] and values["log_bin"] == "ON":
         values["sync_binlog_origin"] = run(connection, _SYNC_BINLOG_ORIGIN)[0]["origin"]
     return {
         "values": values,
         "grants": grants,  # without the hash of the password
-        "has_database": any(told["database"] in row.values() for row in schemas),
-        "channels": _if_allowed(lambda: _channels(connection, values["version"])),
-        "group": _if_allowed(lambda: run(connection, _GROUP)) if grouped else [],
+        "has_database": any(request["database"] in row.values() for row in schemas),
+        "channels": _read_if_allowed(lambda: _read_replication_channels(connection, values["version"])),
+        "group": _read_if_allowed(lambda: run(connection, _GROUP)) if group_name else [],
     }
 
 
-def _sql(connection: Connection, told: Told) -> Json:
-    """The rows of the last statement. With `writes`, only a primary gets any."""
-    if told.get("galera"):  # a member first applies what the others have confirmed
+def _run_statements(connection: Connection, request: Told) -> Json:
+    """Run the request's `statements`, and return the "rows" of the last one.
+
+    With `writes`, commit them, or return an "error" without running them if the server is not a primary.
+    """
+    if request.get("galera"):  # a member first applies what the others have confirmed
         run(connection, "SET SESSION wsrep_sync_wait = 1")
-    if told["writes"] and not begin(connection, told)["primary"]:
-        return {"error": "it is read-only, or a replica"}
-    rows = [run(connection, statement) for statement in told["statements"]]
-    if told["writes"]:
+    if request["writes"] and not begin(connection, request)["primary"]:
+        return {"error": "the server is read-only, or a replica"}
+    rows = [run(connection, statement) for statement in request["statements"]]
+    if request["writes"]:
         connection.commit()
     return {"rows": rows[-1]}
 
 
-def _drop(connection: Connection, told: Told) -> Json:
-    """Drop those of `tables` whose comment is one of `marks`, then the database if it was made for them and is empty.
+def _drop_test_tables(connection: Connection, request: Told) -> Json:
+    """Drop those of the request's `tables` whose comment is one of `marks`, which proves that holdfast created them.
 
-    Sends no DDL for what is not there.
+    With `with_database`, also drop the database if that leaves it empty. No DDL is sent for objects that do not exist.
     """
-    database = told["database"]
+    database = request["database"]
     listing = f"""
         SELECT TABLE_NAME AS name, TABLE_COMMENT AS comment FROM information_schema.TABLES
         WHERE TABLE_SCHEMA = '{database}'"""
-    if "error" in (found := _sql(connection, {**told, "writes": True, "statements": [listing]})):
-        return found
-    marked = [row["name"] for row in found["rows"] if row["name"] in told["tables"] and row["comment"] in told["marks"]]
+    result = _run_statements(connection, {**request, "writes": True, "statements": [listing]})
+    if "error" in result:
+        return result
+    marked = [
+        row["name"] for row in result["rows"] if row["name"] in request["tables"] and row["comment"] in request["marks"]
+    ]
     run(connection, "SET SESSION lock_wait_timeout = 5")
     for table in sorted(marked):
-        connection.select_db(database)  # replication filters judge DDL by the default database
+        connection.select_db(database)  # replication filters go by the default database
         run(connection, f"DROP TABLE IF EXISTS `{table}`")
-    if not told["with_database"] or len(marked) < len(found["rows"]):
+    if not request["with_database"] or len(marked) < len(result["rows"]):
         return {}
     routines = run(connection, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = %s", database)
     events = run(connection, "SELECT 1 FROM information_schema.EVENTS WHERE EVENT_SCHEMA = %s", database)
@@ -186,53 +209,71 @@ def _drop(connection: Connection, told: Told) -> Json:
     return {"database_dropped": True}
 
 
-def _asked(question: Callable[[Connection, Told], Json]) -> Callable[[Told, float], Json]:
-    def ask(told: Told, within: float) -> Json:
+def _with_new_connection(query: Callable[[Connection, Told], Json]) -> Callable[[Told, float], Json]:
+    """Wrap a query so that it opens its own connection, and returns any MySQL error as "error" and "code"."""
+
+    def connect_and_query(request: Told, within: float) -> Json:
         try:
-            with contextlib.closing(connect(told, within)) as connection:
-                return question(connection, told)
+            with contextlib.closing(connect(request, within)) as connection:
+                return query(connection, request)
         except pymysql.Error as error:
             return {"error": words(error), "code": next(iter(error.args), 0)}
 
-    return ask
+    return connect_and_query
 
 
-def _members(told: Told, within: float) -> Json:
-    """All at once, each in a part of the time: one that hangs must not hide the others."""
-    ask = _asked(_state)
-    with ThreadPoolExecutor(len(told["hosts"])) as threads:
-        return {"members": list(threads.map(lambda host: ask({**told, "host": host}, within / 3), told["hosts"]))}
+def _read_all_server_states(request: Told, within: float) -> Json:
+    """Read the state of all `hosts` concurrently. Each has a shorter timeout, so a hung one cannot fail them all."""
+    read_state = _with_new_connection(_read_server_state)
+    with ThreadPoolExecutor(len(request["hosts"])) as threads:
+        return {
+            "members": list(
+                threads.map(lambda host: read_state({**request, "host": host}, within / 3), request["hosts"])
+            )
+        }
 
 
-def _encrypted(password: bytes, salt: bytes, public_key: bytes) -> bytes:
-    """RSA-OAEP with SHA-1 (RFC 8017), which `caching_sha2_password` asks for without TLS."""
+def _encrypt_password(password: bytes, salt: bytes, public_key: bytes) -> bytes:
+    """Encrypt a password by RSA-OAEP with SHA-1 (RFC 8017), as `caching_sha2_password` requires without TLS."""
     der = base64.b64decode(b"".join(line for line in public_key.splitlines() if not line.startswith(b"-")))
-    _, bits = _parts(_parts(der)[0])
-    modulus, exponent = (int.from_bytes(one) for one in _parts(_parts(bits[1:])[0]))
-    size, seed = (modulus.bit_length() + 7) // 8, secrets.token_bytes(20)
-    message = bytes(byte ^ salt[at % 20] for at, byte in enumerate(password + b"\0"))
-    block = _masked(_sha1(b"") + (b"\1" + message).rjust(size - 41, b"\0"), seed)
-    return pow(int.from_bytes(_masked(seed, block) + block), exponent, modulus).to_bytes(size)
+    _, bits = _split_der(_split_der(der)[0])
+    modulus, exponent = (int.from_bytes(number) for number in _split_der(_split_der(bits[1:])[0]))
+    size = (modulus.bit_length() + 7) // 8
+    seed = secrets.token_bytes(20)
+    message = bytes(byte ^ salt[index % 20] for index, byte in enumerate(password + b"\0"))
+    block = _apply_mgf1_mask(_sha1(b"") + (b"\1" + message).rjust(size - 41, b"\0"), seed)
+    return pow(int.from_bytes(_apply_mgf1_mask(seed, block) + block), exponent, modulus).to_bytes(size)
 
 
-def _parts(der: bytes) -> list[bytes]:
-    """The contents of consecutive DER elements."""
+def _split_der(der: bytes) -> list[bytes]:
+    """Split consecutive DER elements, and return their contents without tags and lengths."""
     if not der:
         return []
-    start = 2 + (der[1] & 127 if der[1] > 127 else 0)
-    end = start + (int.from_bytes(der[2:start]) if der[1] > 127 else der[1])
-    return [der[start:end], *_parts(der[end:])]
+    if der[1] > 127:  # the long form, in which this byte counts the bytes of the length
+        start = 2 + (der[1] & 127)
+        length = int.from_bytes(der[2:start])
+    else:
+        start = 2
+        length = der[1]
+    end = start + length
+    return [der[start:end], *_split_der(der[end:])]
 
 
-def _masked(text: bytes, seed: bytes) -> bytes:
-    mask = b"".join(_sha1(seed + count.to_bytes(4)) for count in range(len(text) // 20 + 1))
-    return bytes(one ^ other for one, other in zip(text, mask, strict=False))
+def _apply_mgf1_mask(data: bytes, seed: bytes) -> bytes:
+    """XOR the data with the MGF1 mask that SHA-1 generates from `seed` (RFC 8017)."""
+    mask = b"".join(_sha1(seed + count.to_bytes(4)) for count in range(len(data) // 20 + 1))
+    return bytes(byte ^ mask_byte for byte, mask_byte in zip(data, mask, strict=False))
 
 
 def _sha1(text: bytes) -> bytes:
     return hashlib.sha1(text).digest()  # noqa: S324 (the protocol's choice)
 
 
-_auth.sha2_rsa_encrypt = _encrypted  # PyMySQL's own needs `cryptography`, which is native
+_auth.sha2_rsa_encrypt = _encrypt_password  # PyMySQL's own needs `cryptography`, which is native
 
-QUERIES = {"members": _members, "who": _asked(begin), "sql": _asked(_sql), "drop": _asked(_drop)}
+QUERIES = {
+    "members": _read_all_server_states,
+    "who": _with_new_connection(begin),
+    "sql": _with_new_connection(_run_statements),
+    "drop": _with_new_connection(_drop_test_tables),
+}

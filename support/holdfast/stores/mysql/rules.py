@@ -13,7 +13,7 @@ from holdfast.plugin.discovery import DeclaredWorkload, Finding, Json, PromisesA
 from holdfast.plugin.discovery import rules as general
 from holdfast.stores.mysql.member import Member
 
-_BY_SHAPE = {
+_AT_RISK_BY_TOPOLOGY = {
     "galera": PromisesAtRisk(
         spare=(), readiness=("DB-111",), budget=("DB-109",), machines=("DB-111",), volume=("DB-104",)
     ),
@@ -24,27 +24,30 @@ _BY_SHAPE = {
 }
 
 
-def check_manifests(workload: DeclaredWorkload, server: Json, shape: Mapping[str, Any]) -> Iterator[Finding]:
-    """Yield the findings in the manifests. A restart brings them back, whatever the running servers say.
+def check_manifests(workload: DeclaredWorkload, server: Json, topology: Mapping[str, Any]) -> Iterator[Finding]:
+    """Yield the findings in the manifests. They apply after a restart, even if the running servers are set otherwise.
 
-    `shape` has the profile's key `galera` or `failover_by`, or is empty.
+    `topology` has the profile's key `galera` or `failover_by`, or is empty.
     """
-    at_risk = _BY_SHAPE[next(iter(shape), "")]
+    at_risk = _AT_RISK_BY_TOPOLOGY[next(iter(topology), "")]
     data_promises = at_risk.volume
     manifests = workload.text(server)
     yield from workload.risks(server, at_risk)
     yield from _detect_unflushed_in_manifests(manifests, data_promises)
-    if "galera" in shape:
+    if "galera" in topology:
         yield from _detect_ignored_quorum_in_manifests(manifests)
-    if shape.get("failover_by") == "mariadb-operator":
+    if topology.get("failover_by") == "mariadb-operator":
         yield from _detect_weak_replication_of_operator(workload.settings(server), data_promises)
-    if not shape:
-        text = "nothing fails it over: writes stop until its primary is back"
+    if not topology:
+        text = "there is no automatic failover: writes stop until its primary is back"
         yield as_guess(general.NO_FAILOVER.found(text, ("DB-102",)), unless=workload.size == 1)
 
 
-def _last_value(manifests: str, option: str) -> str:
-    """Return the value that counts, if any: a later file overrides an earlier one, and the command line both."""
+def _effective_option_value(manifests: str, option: str) -> str:
+    """Return the last value that the manifests give an option, in lowercase, or "". `option` is a regex.
+
+    A later file overrides an earlier one, and the command line overrides both.
+    """
     without_comments = re.sub(r"(?m)\s#.*", "", manifests)
     values: list[str] = re.findall(rf"(?i){option}[ \t]*=[ \t]*[\"']?(\w+)", without_comments)
     return values[-1].lower() if values else ""
@@ -60,7 +63,7 @@ def _report_setting(
 
 
 def merge_members(findings: Iterable[Finding]) -> list[Finding]:
-    """Merge the findings of members that have the same setting, so that a result has room for what was lost."""
+    """Merge the findings of members that have the same setting into one each, to keep failure messages short."""
     groups: dict[tuple[str, str, str], list[Finding]] = {}
     for finding in findings:
         key = (finding.facts["effect"], finding.facts["setting"], finding.facts["actual"])
@@ -122,27 +125,28 @@ BINLOG_NOT_FLUSHED = Rule(
 NOT_TRANSACTIONAL = Rule(
     "mysql-tables-not-innodb",
     summary="MyISAM or MEMORY tables that the account sees; under Galera also Aria",
-    fix="Convert each to the engine InnoDB; that locks and rewrites the table.",
+    fix="Convert each table to InnoDB. Note that this locks and rewrites the table.",
     stops=Stops.PRIMARY,
 )
 _FLUSH = "innodb_flush_log_at_trx_commit"
 _EFFECT_OF_FLUSH = {
-    "0": "commits are not flushed, so a crash loses the last",
-    "2": "commits are not flushed, so a crash of the machine loses the last",
+    "0": "commits are not flushed, so a crash loses the latest ones",
+    "2": "commits are not flushed, so a node crash loses the latest ones",
 }
 
 
 def detect_unflushed(member: Member, promises: Sequence[str]) -> Iterator[Finding]:
-    """Check what a crash of this member, or of its node, would lose."""
+    """Report the flush settings under which a crash of this member, or of its node, would lose commits."""
     if effect := _EFFECT_OF_FLUSH.get(member[_FLUSH]):
         yield _report_setting(NOT_FLUSHED, member, _FLUSH, effect, promises, safe="1")
     if member["log_bin"] == "ON" and member["sync_binlog"] != "1":
-        effect = "the binary log is not flushed, so a crash of the machine loses the last commits"
+        effect = "the binary log is not flushed, so a node crash loses the latest commits"
         yield _report_setting(BINLOG_NOT_FLUSHED, member, "sync_binlog", effect, promises, safe="1")
 
 
 def _detect_unflushed_in_manifests(manifests: str, promises: Sequence[str]) -> Iterator[Finding]:
-    value = _last_value(manifests, "innodb.flush.log.at.trx.commit")
+    """Report an unsafe `innodb_flush_log_at_trx_commit` in the manifests."""
+    value = _effective_option_value(manifests, "innodb.flush.log.at.trx.commit")
     if effect := _EFFECT_OF_FLUSH.get(value):
         yield NOT_FLUSHED.found(f"{effect}: its manifests set {_FLUSH} = {value}", promises)
 
@@ -164,7 +168,8 @@ def detect_unsafe_tables(tables: Sequence[str], promises: Sequence[str]) -> list
     """Report the tables whose engine is not crash-safe or not replicated."""
     if not tables:
         return []
-    return [NOT_TRANSACTIONAL.found(f"writes to these tables do not outlive a member: {', '.join(tables)}", promises)]
+    text = f"writes to these tables can be lost when a member fails: {', '.join(tables)}"
+    return [NOT_TRANSACTIONAL.found(text, promises)]
 
 
 # --- Replication ---
@@ -172,7 +177,7 @@ def detect_unsafe_tables(tables: Sequence[str], promises: Sequence[str]) -> list
 ASYNCHRONOUS = Rule(
     "mysql-async-replicas",
     summary="with `failover_by`: no semi-synchronous replication",
-    fix="Switch semi-synchronous replication on, and run two replicas: with one, writes stop whenever it is away.",
+    fix="Switch semi-synchronous replication on, and run two replicas: with one, writes stop whenever it is down.",
     stops=Stops.PRIMARY,
     chart_values={
         "mariadb-operator": {"spec": {"replication": {"semiSyncEnabled": True}}},
@@ -189,7 +194,7 @@ GIVES_UP = Rule(
 )
 AFTER_COMMIT = Rule(
     "mysql-semi-sync-after-commit",
-    summary="writes are visible before they are copied",
+    summary="writes are visible before they are replicated",
     fix="Set the wait point of semi-synchronous replication to AFTER_SYNC.",
     chart_values={
         "mariadb-operator": {"spec": {"replication": {"semiSyncWaitPoint": "AfterSync"}}},
@@ -212,28 +217,29 @@ def detect_weak_replication(member: Member, promises: Sequence[str]) -> Iterator
         return
     setting, timeout_ms = member.semi_sync("timeout")
     if int(timeout_ms) < FOR_GOOD_MS:
-        effect = f"writes are confirmed without a copy once no replica has answered for {int(timeout_ms) / 1000:g} s"
+        effect = f"writes are confirmed unreplicated once no replica has responded for {int(timeout_ms) / 1000:g} s"
         yield _report_setting(GIVES_UP, member, setting, effect, promises, safe=str(FOR_GOOD_MS))
     setting, waits_without_replica = member.semi_sync("wait_no_slave")
     if waits_without_replica == "OFF":
-        effect = "writes are confirmed without a copy while no replica is connected"
+        effect = "writes are confirmed unreplicated while no replica is connected"
         yield _report_setting(GIVES_UP, member, setting, effect, promises, safe="ON")
     _, status = member.semi_sync("status")
     if status == "OFF":
-        yield GIVES_UP.found(f"{member.name} has given up waiting for a replica", promises, passing=True)
+        yield GIVES_UP.found(f"{member.name} has fallen back to asynchronous replication", promises, passing=True)
 
 
 def _detect_weak_replication_of_operator(variables: Mapping[str, str], promises: Sequence[str]) -> Iterator[Finding]:
+    """Report if mariadb-operator's environment variables turn semi-sync off, or give it a short timeout."""
     if "MARIADB_REPL_ENABLED" not in variables:
         return
     switch = "MARIADB_REPL_SEMI_SYNC_ENABLED"
     timeout = "MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT"
     timeout_ms = variables.get(timeout, "10000")  # the server's default
     if variables.get(switch) != "true":
-        text = "writes are confirmed before a replica has them: no semiSyncEnabled"
+        text = "writes are confirmed before a replica has them: semiSyncEnabled is not on"
         yield as_guess(ASYNCHRONOUS.found(text, promises), unless=switch in variables)
     elif timeout_ms.isdigit() and int(timeout_ms) < FOR_GOOD_MS:
-        text = f"writes are confirmed without a copy after {int(timeout_ms) / 1000:g} s (semiSyncAckTimeout)"
+        text = f"writes are confirmed unreplicated after {int(timeout_ms) / 1000:g} s (semiSyncAckTimeout)"
         yield as_guess(GIVES_UP.found(text, promises), unless=timeout in variables)
 
 
@@ -242,14 +248,14 @@ def detect_late_wait_point(member: Member) -> Iterator[Finding]:
     _, enabled = member.semi_sync("enabled")
     setting, wait_point = member.semi_sync("wait_point")
     if enabled == "ON" and wait_point == "AFTER_COMMIT":
-        effect = "others can read writes that a failover loses"
+        effect = "other sessions can read writes that a failover then loses"
         yield _report_setting(AFTER_COMMIT, member, setting, effect, safe="AFTER_SYNC")
 
 
 def detect_writable_replica(member: Member) -> Iterator[Finding]:
     """Check that a replica rejects writes."""
     if member.writable:
-        effect = "a replica takes writes that no other gets"
+        effect = "a replica accepts writes that reach no other member"
         yield _report_setting(WRITABLE_REPLICA, member, "read_only", effect, safe="ON")
 
 
@@ -283,13 +289,14 @@ def detect_ignored_quorum(member: Member, promises: Sequence[str] = SPLIT_BRAIN.
 
 
 def _detect_ignored_quorum_in_manifests(manifests: str) -> Iterator[Finding]:
+    """Report the Galera options in the manifests that allow writes without a quorum."""
     for option, effect in IGNORING.items():
-        if _last_value(manifests, re.escape(option)) in _TRUE:
+        if _effective_option_value(manifests, re.escape(option)) in _TRUE:
             yield SPLIT_BRAIN.found(f"{effect}: its manifests set {option}")
 
 
 def detect_two_members(pod_count: int, members: Iterable[Member]) -> list[Finding]:
     """Report a Galera cluster of two members that has no arbitrator."""
     if pod_count == 2 and {member["wsrep_cluster_size"] for member in members} == {"2"}:
-        return [NO_QUORUM.found("one of two members is no majority, so it stops without the other")]
+        return [NO_QUORUM.found("the Galera cluster has only two members, so it loses its quorum if one fails")]
     return []

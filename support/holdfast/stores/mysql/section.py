@@ -1,4 +1,4 @@
-"""What a profile says of a MySQL or a MariaDB."""
+"""The profile keys for a MySQL or MariaDB."""
 
 from __future__ import annotations
 
@@ -10,60 +10,68 @@ from holdfast.plugin.store import ClientTls, Credential, SecretKeyOrEmpty, Secti
 
 
 class MysqlAccount(Section):
-    """The account of the suite. It must not be one that writes through `read_only`, as `root` does."""
+    """The account that holdfast logs in with. Unlike `root`, it must not be able to bypass `read_only`."""
 
     secret: Credential
-    """<secret>/<key> of the password, or env:<VARIABLE> of the server's container; "" if it wants none"""
+    """<secret>/<key> of the password, or env:<VARIABLE> of the server's container; "" for no password"""
     user: str = Field("holdfast", pattern=r"^[\w.@$-]{1,128}$")
     """the user name"""
     user_from: SecretKeyOrEmpty = ""
-    """<secret>/<key> of the user name, in the place of `user`"""
+    """<secret>/<key> of the user name, instead of `user`"""
     database: str = Field("holdfast", pattern=r"^[\w$-]{1,64}$")
-    """where the suite makes its table; `holdfast` is made, too, if it is missing"""
+    """the database for holdfast's test table; only the database `holdfast` is created if it is missing"""
 
 
 class MysqlSection(WaysSection):
     """A MySQL or a MariaDB. Without `galera` or `failover_by`, no failover is promised."""
 
-    all_promises, speaks = True, "tcp"
+    all_promises = True
+    speaks = "tcp"
     outside_keys = ("account", "tls")
 
     port: int = Field(3306, ge=1, le=65535)
     """the port of every member"""
     account: MysqlAccount
-    """the account that the suite uses there"""
+    """the account that holdfast logs in with"""
     tls: ClientTls | None = None
-    """demands TLS, with a client certificate if one is named; without it TLS is used where the server offers it"""
+    """requires TLS, optionally with a client certificate; if omitted, TLS is used when the server offers it"""
     galera: bool = False
     """whether it is a Galera cluster, such as Percona XtraDB Cluster, in which every member takes writes"""
     failover_by: str = ""
     """what promotes a replica and points the Service at it: an operator's name, or `Group Replication`"""
 
-    _is_a_switch = field_validator("tls", mode="before")(switched)
+    _parse_tls_switch = field_validator("tls", mode="before")(switched)
 
     @model_validator(mode="after")
-    def _has_one_shape(self) -> Self:
+    def _validate_topology(self) -> Self:
+        """Reject contradictory failover keys, and a database in the cluster that has no Service."""
         if self.galera and self.failover_by:
-            raise ValueError("a Galera cluster has no primary to replace: name only one of galera, failover_by")
+            raise ValueError("a Galera cluster has no primary to replace: set only one of `galera` and `failover_by`")
         if self.failover_by and self.least < 2:
-            raise ValueError("failover_by needs a replica to promote: say how many members there are (replicas)")
+            raise ValueError("`failover_by` needs a replica to promote: set `replicas` to the number of members")
         if self.has_pods and not self.ways:
-            raise ValueError("name the Service through which applications write (service)")
+            raise ValueError("set `service` to the Service through which applications write")
         return self
 
     @property
     def has_leader(self) -> bool:  # type: ignore[override]
+        """Whether there is a single primary, which is so except in a Galera cluster of several members."""
         return not (self.galera and self.least > 1)
 
     @property
     def unproven_recovery(self) -> str:
-        """A fixed primary just restarts. What a failover manager does then is not known."""
+        """The failover mechanism whose recovery from a total outage is unknown, or an empty string.
+
+        A fixed primary simply restarts.
+        """
         return f"failover by {self.failover_by}" if self.failover_by else ""
 
     @property
     def failover(self) -> object:
+        """A truthy value if writes should continue after any one member is lost."""
         return self.failover_by or (self.galera and self.least > 1)
 
     @property
     def way_in(self) -> str:
-        return next((way.name for way in self.ways), "")
+        """The name of the first endpoint through which applications write, or an empty string."""
+        return next((endpoint.name for endpoint in self.ways), "")

@@ -1,8 +1,8 @@
-"""The suite's own table: one for each scenario, made before its fault and dropped after the recovery.
+"""holdfast's test table: one for each scenario, created before its fault and dropped after the recovery.
 
-Galera stops all commits for the moment of any DDL, and a replica stops for good at a row whose table it lacks. So the
-table is made only in a store that is whole, and all DDL is replicated. Each row has a key of its own that no server
-generates, so that it collides with none after a failover.
+Galera pauses all commits during any DDL, and a replica stops permanently at a row whose table it lacks. So the table is
+created only in a healthy store, and all DDL is replicated. The client generates each row's key, so that keys cannot
+collide after a failover.
 """
 
 from __future__ import annotations
@@ -25,116 +25,172 @@ from holdfast.plugin.store import (
 from holdfast.stores.mysql.client import ASK_S, Client, Failed, Json
 from holdfast.stores.mysql.member import Member
 
-_OWN = "holdfast"  # the only database that is ever made or dropped
-_WHAT = "tables of holdfast"
+_HOLDFAST_DATABASE = "holdfast"  # the only database that holdfast ever creates or drops
+_LEFTOVER_KIND = "tables of holdfast"
 # MySQL has no comment on a database, so the table carries the mark of both.
 _COMMENT_WITH_DATABASE = f"{COMMENT}, in a database that holdfast created"
-_MARKS = (COMMENT, _COMMENT_WITH_DATABASE)
-_MAKE = """CREATE TABLE IF NOT EXISTS `{}` (
+_OWNERSHIP_COMMENTS = (COMMENT, _COMMENT_WITH_DATABASE)
+_CREATE_TABLE_SQL = """CREATE TABLE IF NOT EXISTS `{}` (
   client VARCHAR(40) NOT NULL, seq BIGINT NOT NULL, note VARCHAR(255) NOT NULL, PRIMARY KEY (client, seq)
 ) ENGINE = InnoDB DEFAULT CHARSET = ascii COMMENT = '{}'"""
 _LISTING = """SELECT TABLE_NAME AS name, TABLE_COMMENT AS comment, TIMESTAMPDIFF(SECOND, CREATE_TIME, NOW()) AS age
   FROM information_schema.TABLES WHERE TABLE_SCHEMA = '{}'"""
-_IN_USE_S = LONGEST_S + 300  # for so long a scenario may write to its table, and then read it
-_ABSENT = (1049, 1146)  # no such database, no such table
+_IN_USE_S = LONGEST_S + 300  # the longest that a scenario may write to its table and then read it
+_NOT_FOUND_CODES = (1049, 1146)  # no such database, no such table
 
 
 class OwnTable:
-    """Of one ledger."""
+    """The table that holds one scenario's test writes."""
 
     def __init__(self, client: Client, members: Sequence[Member]) -> None:
-        """Writes nothing. Raises AccessDenied or Refusal if it could not be made on these members without harm."""
-        self._client, self.ledger, self._marks = client, new_ledger(client.store.system), 0
+        """Check that the table can safely be created on these members, or raise AccessDenied or Refusal.
+
+        Nothing is written yet.
+        """
+        self._client = client
+        self.ledger = new_ledger(client.store.system)
+        self._marker_seq = 0
         self.name = "holdfast_" + re.sub("[^a-z0-9]", "_", self.ledger.lower())[-50:]
-        self._galera, self._use = members[0].in_galera, f"USE `{client.database}`"
-        self._with_database = not any(one.has_database for one in members)
-        self._blind = any(one.may_replicate for one in members)
+        self._galera = members[0].in_galera
+        self._use_database_sql = f"USE `{client.database}`"
+        self._creates_database = not any(member.has_database for member in members)
+        self._may_be_replica = any(member.may_replicate for member in members)
         for member in members:
             client.demand_right_to_write(member)
-            if not member.has_database and client.database != _OWN:
-                seen = f"{member.name} has no database {client.database}, so holdfast can make no table in it."
-                raise unsafe_target(seen, "Nothing was written. Correct `account.database` in the profile.")
+            if not member.has_database and client.database != _HOLDFAST_DATABASE:
+                problem = f"{member.name} has no database {client.database}, so holdfast cannot create its test table."
+                raise unsafe_target(problem, "Nothing was written. Correct `account.database` in the profile.")
             if member.in_galera and member["wsrep_osu_method"] != "TOI":
-                seen = f"{member.name} has wsrep_OSU_method = {member['wsrep_osu_method']}: the others would get rows"
-                raise unsafe_target(f"{seen} without their table, and stop.", "Nothing was written. Set it to TOI.")
+                problem = (
+                    f"{member.name} has wsrep_OSU_method = {member['wsrep_osu_method']}: the other members would "
+                    "receive rows for a table that they do not have, and stop."
+                )
+                raise unsafe_target(problem, "Nothing was written. Set wsrep_OSU_method to TOI.")
 
-    def make(self, host: str, places: Callable[[], Sequence[str]]) -> None:
-        """`places`: where it is to be dropped when the scenario ends. Raises Failed and NotOwned."""
+    def make(self, host: str, cleanup_hosts: Callable[[], Sequence[str]]) -> None:
+        """Create the table on `host`, and register its removal from `cleanup_hosts()` at the end of the scenario.
+
+        Raise NotOwned if a table of this name exists that holdfast did not create, and `Failed` on an SQL error.
+        """
         store = self._client.store
         for row in self._client.rows(host, f"{_LISTING.format(self._client.database)} AND TABLE_NAME = '{self.name}'"):
-            if row["comment"] not in _MARKS:
+            if row["comment"] not in _OWNERSHIP_COMMENTS:
                 raise NotOwned(f"The table {self._client.database}.{self.name}", "Run the scenario again.")
-        if self._blind:
+        if self._may_be_replica:
             attach_caveat(
-                f'The store "{store.name}" takes writes, and counts as a primary. Whether it is a replica all the '
-                "same, its account may not see: that needs SLAVE MONITOR (MariaDB) or REPLICATION CLIENT."
+                f'The store "{store.name}" accepts writes, so holdfast treats it as a primary. To rule out that it is '
+                "a replica, the account needs SLAVE MONITOR (MariaDB) or REPLICATION CLIENT."
             )
-        note = Leftover(f'the store "{store.name}"', _WHAT, self.name, "`holdfast uninstall` removes them.")
-        store.system.left_data.removed_by("drop the table of the writers", lambda: self._drop(places()), note)
-        # Also where the database is there: a replica that is not in the profile may lack it.
-        database = [f"CREATE DATABASE IF NOT EXISTS {_OWN}"] if self._client.database == _OWN else []
-        table = _MAKE.format(self.name, _COMMENT_WITH_DATABASE if self._with_database else COMMENT)
-        self._client.rows(host, "SET SESSION lock_wait_timeout = 5", *database, self._use, table, writes=True)
+        leftover = Leftover(
+            f'the store "{store.name}"', _LEFTOVER_KIND, self.name, "`holdfast uninstall` removes them."
+        )
+        store.system.left_data.removed_by("drop the test table", lambda: self._drop(cleanup_hosts()), leftover)
+        statements = ["SET SESSION lock_wait_timeout = 5"]
+        if self._client.database == _HOLDFAST_DATABASE:
+            # Even if the database exists here, a replica that is not in the profile may lack it.
+            statements.append(f"CREATE DATABASE IF NOT EXISTS {_HOLDFAST_DATABASE}")
+        comment = _COMMENT_WITH_DATABASE if self._creates_database else COMMENT
+        statements += [self._use_database_sql, _CREATE_TABLE_SQL.format(self.name, comment)]
+        self._client.rows(host, *statements, writes=True)
 
     def _drop(self, hosts: Sequence[str]) -> None:
+        """Drop the test table on each of these hosts."""
         for host in hosts:
-            self._client.ask("drop", host, 5 * ASK_S, **self._own)
+            self._client.ask("drop", host, 5 * ASK_S, **self._drop_arguments)
 
     @property
-    def _own(self) -> Json:
-        return {"tables": [self.name], "marks": _MARKS, "with_database": self._with_database, "galera": self._galera}
+    def _drop_arguments(self) -> Json:
+        """The arguments of the observer's query that drops this table."""
+        return {
+            "tables": [self.name],
+            "marks": _OWNERSHIP_COMMENTS,
+            "with_database": self._creates_database,
+            "galera": self._galera,
+        }
 
     def left(self, host: str, port: int) -> Json:
-        """The question by which the observer drops it when holdfast has died."""
-        told = self._client.told(host, port=port, **self._own)
-        return {**told, "kind": f"{__package__}.queries:drop", "within": 5 * ASK_S}
+        """Return the request with which the observer drops the table if the holdfast process dies."""
+        request = self._client.told(host, port=port, **self._drop_arguments)
+        return {**request, "kind": f"{__package__}.queries:drop", "within": 5 * ASK_S}
 
     def writer(self, name: str, rate: float, host: str, port: int, *, keeps: bool = False) -> StoreProbe:
-        """A connection that is not kept goes where its Service leads now."""
+        """Return the specification of a writer to this table, for the observer to run.
+
+        With `keeps`, it reuses its connections. Otherwise each write connects anew, and so follows the Service.
+        """
         settings = self._client.told(host, port=port, table=self.name, keeps=keeps)
         return StoreProbe(f"{__package__}.probe", name, rate, self.ledger, settings)
 
     def mark(self, host: str) -> bool:
-        """Writes a row of no client, if the table is there. A replica that has it has all that its primary had."""
-        self._marks += 1
-        insertion = f"INSERT INTO `{self.name}` (client, seq, note) VALUES ('', {self._marks}, '')"
-        return self._ask(host, insertion, writes=True) is not None
+        """Insert a marker row, and return False if the table does not exist.
+
+        A replica that has the marker also has all earlier writes.
+        """
+        self._marker_seq += 1
+        insertion = f"INSERT INTO `{self.name}` (client, seq, note) VALUES ('', {self._marker_seq}, '')"
+        return self._run_if_table_exists(host, insertion, writes=True) is not None
 
     def has_mark(self, host: str) -> bool:
-        return bool(self._ask(host, f"SELECT 1 FROM `{self.name}` WHERE client = '' AND seq = {self._marks}"))
+        """Return whether the latest marker row has reached this server."""
+        return bool(
+            self._run_if_table_exists(
+                host, f"SELECT 1 FROM `{self.name}` WHERE client = '' AND seq = {self._marker_seq}"
+            )
+        )
 
     def rows(self, host: str, *, of_primary: bool = False) -> list[StoredRow]:
-        """A server without the table has lost them all. Raises Failed."""
-        query = f"SELECT client, seq, note FROM `{self.name}` WHERE client > '' ORDER BY client, seq"
-        found = self._ask(host, query, writes=of_primary) or ()
-        return [row_of_note(self.ledger, row["client"], row["seq"], row["note"]) for row in found]
+        """Read all test rows from `host`, or none if it has lost the table. Raise `Failed` on any other error.
 
-    def _ask(self, host: str, statement: str, *, writes: bool = False) -> list[Json] | None:
+        With `of_primary`, it is also an error if the server is not a primary.
+        """
+        query = f"SELECT client, seq, note FROM `{self.name}` WHERE client > '' ORDER BY client, seq"
+        rows = self._run_if_table_exists(host, query, writes=of_primary) or ()
+        return [row_of_note(self.ledger, row["client"], row["seq"], row["note"]) for row in rows]
+
+    def _run_if_table_exists(self, host: str, statement: str, *, writes: bool = False) -> list[Json] | None:
+        """Run a statement on the test table and return its rows, or None if the table or its database is missing."""
         try:
-            return self._client.rows(host, self._use, statement, writes=writes, galera=self._galera)
+            return self._client.rows(host, self._use_database_sql, statement, writes=writes, galera=self._galera)
         except Failed as failed:
-            if failed.code not in _ABSENT:
+            if failed.code not in _NOT_FOUND_CODES:
                 raise
         return None
 
 
 def remove_all(client: Client, host: str) -> str:
-    """Drops the tables of all runs, and the database if holdfast created it and it is empty. Says what that was."""
+    """Drop the test tables of all runs, and the database if holdfast created it and it is then empty.
+
+    Return a description of what was dropped, or an empty string.
+    """
     database = client.database
-    found = client.rows(host, _LISTING.format(database))
-    own = [row for row in found if row["comment"] in _MARKS and re.fullmatch(r"holdfast_\w+", row["name"])]
-    if not client.entry.has_pods and (young := [row["name"] for row in own if (row["age"] or 0) < _IN_USE_S]):
-        why = f"a run in another cluster may use it until it is {_IN_USE_S / 60:g} minutes old"
-        raise Unknown(f"{database}.{young[0]} is spared: {why}")
-    empty = database == _OWN and len(own) == len(found) and bool(client.rows(host, f"SHOW DATABASES LIKE '{_OWN}'"))
-    with_database = empty and any(row["comment"] == _COMMENT_WITH_DATABASE for row in own)
-    tables = [row["name"] for row in own]
+    all_tables = client.rows(host, _LISTING.format(database))
+    test_tables = [
+        row
+        for row in all_tables
+        if row["comment"] in _OWNERSHIP_COMMENTS and re.fullmatch(r"holdfast_\w+", row["name"])
+    ]
+    if not client.entry.has_pods:
+        for row in test_tables:
+            if (row["age"] or 0) < _IN_USE_S:
+                reason = f"a run in another cluster may use it until it is {_IN_USE_S / 60:g} minutes old"
+                raise Unknown(f"{database}.{row['name']} was not dropped: {reason}")
+    will_be_empty = (
+        database == _HOLDFAST_DATABASE
+        and len(test_tables) == len(all_tables)
+        and bool(client.rows(host, f"SHOW DATABASES LIKE '{_HOLDFAST_DATABASE}'"))
+    )
+    with_database = will_be_empty and any(row["comment"] == _COMMENT_WITH_DATABASE for row in test_tables)
+    tables = [row["name"] for row in test_tables]
     removed = [f"the table {database}.{name}" for name in tables]
     if tables:
-        answer = client.ask("drop", host, 5 * ASK_S, tables=tables, marks=_MARKS, with_database=with_database)
-        if answer.get("database_dropped"):
-            removed.append(f"the database {_OWN}")
-    if empty and not with_database:
-        client.store.system.left_data.spare(f"the database {_OWN}", f"{NO_PROOF}. Drop it if it is not yours")
-    client.store.system.left_data.swept(_WHAT, 0.0)
+        response = client.ask(
+            "drop", host, 5 * ASK_S, tables=tables, marks=_OWNERSHIP_COMMENTS, with_database=with_database
+        )
+        if response.get("database_dropped"):
+            removed.append(f"the database {_HOLDFAST_DATABASE}")
+    if will_be_empty and not with_database:
+        client.store.system.left_data.spare(
+            f"the database {_HOLDFAST_DATABASE}", f"{NO_PROOF}. Drop it if it is not yours"
+        )
+    client.store.system.left_data.swept(_LEFTOVER_KIND, 0.0)
     return ", ".join(removed)

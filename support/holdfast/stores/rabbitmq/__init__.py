@@ -1,1 +1,1 @@
-"""RabbitMQ: alone, or a cluster with quorum or classic queues."""
+"""The store plugin for RabbitMQ: a single server or a cluster, with quorum or classic queues."""

@@ -1,4 +1,4 @@
-"""RabbitMQ in a namespace. The queues' settings are known only to the servers."""
+"""Finds RabbitMQ in a namespace, and the risks in its manifests. Queue settings need a live server."""
 
 from __future__ import annotations
 
@@ -16,73 +16,97 @@ from holdfast.plugin.discovery import (
 )
 from holdfast.stores.rabbitmq import rules
 
-_AMQP, _AMQPS, _HTTP, _HTTPS = 5672, 5671, 15672, 15671
+_AMQP_PORT = 5672
+_AMQP_TLS_PORT = 5671
+_MANAGEMENT_PORT = 15672
+_MANAGEMENT_TLS_PORT = 15671
 _IMAGE = re.compile(r"^rabbitmq(-server)?\s")
-_OPERATORS_USER = "/etc/rabbitmq/conf.d/11-default_user.conf"  # its Secret also has `username` and `password`
-_RESTRICTED = "a user that cannot touch your queues: see RabbitMQ in stores.md"
-_ADMINISTRATOR, _TO_MAKE = f"the administrator; better make {_RESTRICTED}", f"make it as {_RESTRICTED}"
-_TO_ADD = "add `queues: [...]` for those that matter, and `persistent: true` or `false` for classic ones"
+_OPERATOR_USER_FILE = "/etc/rabbitmq/conf.d/11-default_user.conf"  # its Secret also has `username` and `password`
+_RESTRICTED_USER = "a user that cannot touch your queues: see RabbitMQ in stores.md"
+_ADMINISTRATOR_COMMENT = f"the administrator; it is safer to create {_RESTRICTED_USER}"
+_CREATE_USER_COMMENT = f"create it as {_RESTRICTED_USER}"
+_OPTIONAL_KEYS_COMMENT = "add `queues: [...]` to check only some, and `persistent: true` or `false` for classic queues"
 
 
-def runs(one: DeclaredWorkload) -> Json | None:
-    """Its container with RabbitMQ. Other brokers speak AMQP on the same port."""
-    server = one.server(_AMQP, _IMAGE)
+def runs(workload: DeclaredWorkload) -> Json | None:
+    """Return the spec of the workload's RabbitMQ container, or None. Other AMQP brokers do not count."""
+    server = workload.server(_AMQP_PORT, _IMAGE)
     return server if server and "rabbit" in program_of(server) else None
 
 
-def discover(_around: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    """Each RabbitMQ there."""
-    return (_found(one, server) for one in workloads if (server := runs(one)))
+def discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+    """Yield each RabbitMQ server or cluster among the workloads."""
+    for workload in workloads:
+        if server := runs(workload):
+            yield _describe_cluster(workload, server)
 
 
-def _found(one: DeclaredWorkload, server: Json) -> Found:
-    told = dict(re.findall(r"(?m)^[ \t]*([\w.]+)[ \t]*=[ \t]*(.*?)[ \t]*$", one.text(server)))
-    ports = {its["containerPort"] for its in server.get("ports", [])}
-    port, secure = _port(told.get("listeners.tcp.default", ""), ports, _AMQP, _AMQPS)
-    management, secure_management = _port(told.get("management.tcp.port", ""), ports, _HTTP, _HTTPS)
-    login, reached = _login(one, server, told), one.reached(port)
-    vhost = told.get("RABBITMQ_DEFAULT_VHOST") or told.get("RABBITMQ_VHOST") or told.get("default_vhost", "/")
-    entry = {**one.entry(server), **reached, **(login or {"user": "holdfast", "password": "holdfast/password"})}
-    more = {"port": port, "management_port": management, "vhost": vhost, "tls": secure}
-    more["management_tls"] = secure_management
-    entry |= {key: value for key, value in more.items() if value not in (_AMQP, _HTTP, "/", False)}
-    unseen = ["the settings of its queues, and how it handles a partition: `holdfast profile check` asks the servers"]
+def _describe_cluster(workload: DeclaredWorkload, server: Json) -> Found:
+    """Build the description, proposed profile entry and findings of one RabbitMQ. `server` is its container."""
+    config = dict(re.findall(r"(?m)^[ \t]*([\w.]+)[ \t]*=[ \t]*(.*?)[ \t]*$", workload.text(server)))
+    ports = {declared["containerPort"] for declared in server.get("ports", [])}
+    port, tls = _choose_port(config.get("listeners.tcp.default", ""), ports, _AMQP_PORT, _AMQP_TLS_PORT)
+    management_port, management_tls = _choose_port(
+        config.get("management.tcp.port", ""), ports, _MANAGEMENT_PORT, _MANAGEMENT_TLS_PORT
+    )
+    login = _find_default_user(workload, server, config)
+    service_keys = workload.reached(port)
+    vhost = config.get("RABBITMQ_DEFAULT_VHOST") or config.get("RABBITMQ_VHOST") or config.get("default_vhost", "/")
+    entry = {
+        **workload.entry(server),
+        **service_keys,
+        **(login or {"user": "holdfast", "password": "holdfast/password"}),
+    }
+    optional = {
+        "port": port,
+        "management_port": management_port,
+        "vhost": vhost,
+        "tls": tls,
+        "management_tls": management_tls,
+    }
+    entry |= {key: value for key, value in optional.items() if value not in (_AMQP_PORT, _MANAGEMENT_PORT, "/", False)}
+    undetermined = ["its queue settings and partition handling: `holdfast profile check` reads them from the servers"]
     if not login:
-        unseen.append("an account: make the user and the Secret that the profile names, or name yours")
-    if management not in ports and "management" not in one.text(server):
-        unseen.append("whether the plugin rabbitmq_management is on, which holdfast needs")
-    what = f"a RabbitMQ of {one.size} servers" if one.size > 1 else "a single RabbitMQ"
+        undetermined.append("an account: create the user and the Secret that the profile proposes, or enter your own")
+    if management_port not in ports and "management" not in workload.text(server):
+        undetermined.append("whether the plugin rabbitmq_management is on, which holdfast needs")
+    description = f"a RabbitMQ of {workload.size} servers" if workload.size > 1 else "a single RabbitMQ"
+    user_comment = _ADMINISTRATOR_COMMENT if login else _CREATE_USER_COMMENT
     return Found(
-        "rabbitmq" if reached else "",
-        one.name,
-        what if reached else f"{what} to which no Service leads",
-        entry | one.volume(server),
-        list(rules.check_manifests(one, server, told)),
-        unseen,
-        {**dict.fromkeys(("user", "user_from"), _ADMINISTRATOR if login else _TO_MAKE), "password": _TO_ADD},
-        [one],
-        one.shut_out(port, management),
-        data=Data(one.has_lasting_volume(server), server["name"], suffix="", save="", restore=""),
+        "rabbitmq" if service_keys else "",
+        workload.name,
+        description if service_keys else f"{description} without a Service",
+        entry | workload.volume(server),
+        list(rules.check_manifests(workload, server, config)),
+        undetermined,
+        {"user": user_comment, "user_from": user_comment, "password": _OPTIONAL_KEYS_COMMENT},
+        [workload],
+        workload.shut_out(port, management_port),
+        data=Data(workload.has_lasting_volume(server), server["name"], suffix="", save="", restore=""),
     )
 
 
-def _port(setting: str, declared: set[int], plain: int, secure: int) -> tuple[int, bool]:
-    """The port, and whether it speaks TLS: only where there is no other."""
-    if (number := setting.rpartition(":")[2]).isdecimal() and (int(number) in declared or secure not in declared):
-        return int(number), False
-    return (secure, True) if secure in declared and plain not in declared else (plain, False)
+def _choose_port(listener_setting: str, container_ports: set[int], plain_port: int, tls_port: int) -> tuple[int, bool]:
+    """Return the port to connect to, and whether it uses TLS. TLS is chosen only if there is no plain port."""
+    configured = listener_setting.rpartition(":")[2]
+    if configured.isdecimal() and (int(configured) in container_ports or tls_port not in container_ports):
+        return int(configured), False
+    if tls_port in container_ports and plain_port not in container_ports:
+        return tls_port, True
+    return plain_port, False
 
 
-def _login(one: DeclaredWorkload, server: Json, told: Mapping[str, str]) -> dict[str, Any]:
-    """The user that the servers make at their first start; nothing where its name or password cannot be found."""
-    sources = one.sources(server)
-    if secret := sources.file(_OPERATORS_USER).partition("/")[0]:
+def _find_default_user(workload: DeclaredWorkload, server: Json, config: Mapping[str, str]) -> dict[str, Any]:
+    """Return the profile keys for RabbitMQ's default user, or an empty dict if its name or password is not found."""
+    sources = workload.sources(server)
+    if secret := sources.file(_OPERATOR_USER_FILE).partition("/")[0]:
         return {"user_from": f"{secret}/username", "password": f"{secret}/password"}
     password = sources.credential(["RABBITMQ_DEFAULT_PASS|RABBITMQ_PASSWORD"])[0]
-    if not (password := password or sources.meant_by(told.get("default_pass", ""))):
+    password = password or sources.meant_by(config.get("default_pass", ""))
+    if not password:
         return {}
-    place, variable = sources.credential(["RABBITMQ_DEFAULT_USER|RABBITMQ_USERNAME"])
-    if "/" in place:
-        return {"user_from": place, "password": password}
-    user = told.get(variable) or told.get("default_user", "")
+    user_source, variable = sources.credential(["RABBITMQ_DEFAULT_USER|RABBITMQ_USERNAME"])
+    if "/" in user_source:
+        return {"user_from": user_source, "password": password}
+    user = config.get(variable) or config.get("default_user", "")
     return {"user": user, "password": password} if user and "$" not in user else {}

@@ -1,4 +1,4 @@
-"""RabbitMQ as a kind of store."""
+"""Registers RabbitMQ as a store technology."""
 
 from __future__ import annotations
 

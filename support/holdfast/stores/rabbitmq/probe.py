@@ -1,4 +1,4 @@
-"""The sender and the reader of holdfast's queue. Each has one connection at a time, as an application has."""
+"""The publisher and the consumer of holdfast's test queue, which run in the observer's pod."""
 
 from __future__ import annotations
 
@@ -12,117 +12,136 @@ from typing import Any
 from holdfast.plugin.probe import Consumed, LedgerProbe, Result, words_of
 from holdfast.stores.rabbitmq.queries import Line
 
-_CONNECT_S, _CONFIRM_S = 3.0, 3.0
-_OPEN_EVERY_S = 0.2  # a connection costs a server far more than a message
-_MOST_REPORTED = 500  # deliveries in one result
+_CONNECT_TIMEOUT_S = 3.0
+_CONFIRM_TIMEOUT_S = 3.0
+_RECONNECT_INTERVAL_S = 0.2  # a connection costs a server far more than a message
+_MAX_DELIVERIES_PER_RESULT = 500
 
 
-class _Connected(LedgerProbe):
+class _AmqpProbe(LedgerProbe):
+    """A probe that keeps one AMQP connection at a time, as an application does, and reconnects when it closes."""
+
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, _CONNECT_S + _CONFIRM_S)
-        self._spec, self._queue = spec, str(spec["queue"])
-        self._line: Line | None = None
-        self._opening: asyncio.Task[Line | str] | None = None
-        self._opened = -math.inf
+        super().__init__(spec, _CONNECT_TIMEOUT_S + _CONFIRM_TIMEOUT_S)
+        self._spec = spec
+        self._queue = str(spec["queue"])
+        self._connection: Line | None = None
+        self._connect_task: asyncio.Task[Line | str] | None = None
+        self._last_connect_at = -math.inf
 
     @abstractmethod
-    async def _set_up(self, line: Line) -> None:
-        """What a new connection needs."""
+    async def _prepare_connection(self, connection: Line) -> None:
+        """Prepare a newly opened connection for publishing or consuming."""
 
-    def _connect(self) -> asyncio.Task[Line | str] | None:
-        """The one attempt to connect that all share, which ends with a line or with why not. None: it is too early."""
-        if self._opening is None or self._opening.done():
-            if time.monotonic() < self._opened + _OPEN_EVERY_S:
+    def _start_connecting(self) -> asyncio.Task[Line | str] | None:
+        """Return the connect task that concurrent attempts share, starting it if needed. None if it is too soon."""
+        if self._connect_task is None or self._connect_task.done():
+            if time.monotonic() < self._last_connect_at + _RECONNECT_INTERVAL_S:
                 return None
-            self._opened, self._opening = time.monotonic(), asyncio.create_task(self._open())
-        return self._opening
+            self._last_connect_at = time.monotonic()
+            self._connect_task = asyncio.create_task(self._open())
+        return self._connect_task
 
     async def _open(self) -> Line | str:
+        """Open and prepare a new connection. Return it, or an error message."""
         try:
-            self._line = await Line.opened(self._spec, _CONNECT_S, self._set_up)
+            self._connection = await Line.opened(self._spec, _CONNECT_TIMEOUT_S, self._prepare_connection)
         except OSError as error:
             return f"not connected: {words_of(error)}"
-        return self._line
+        return self._connection
 
-    async def _usable(self) -> Line | Result:
-        if self._line and not self._line.ended:
-            return self._line
-        if (opening := self._connect()) is None:
+    async def _get_connection(self) -> Line | Result:
+        """Return an open connection, reconnecting if needed, or else the result to report for this attempt."""
+        if self._connection and not self._connection.ended:
+            return self._connection
+        if (opening := self._start_connecting()) is None:
             return Result("unsent")
-        line = await asyncio.shield(opening)
-        return Result("fail", line) if isinstance(line, str) else line
+        connection = await asyncio.shield(opening)
+        return Result("fail", connection) if isinstance(connection, str) else connection
 
     def close(self) -> None:
-        if self._opening:
-            self._opening.cancel()
-        if self._line:
-            self._line.close()
+        if self._connect_task:
+            self._connect_task.cancel()
+        if self._connection:
+            self._connection.close()
 
 
-class Sender(_Connected):
-    """Publishes with `mandatory`, and waits for the confirm. With the setting `keeps`, it never gives a line up."""
+class Sender(_AmqpProbe):
+    """Publishes with `mandatory`, and waits for the confirm. It reconnects after a timeout, unless `keeps` is set."""
 
     _unroutable = False
 
-    async def _set_up(self, line: Line) -> None:
-        """An application declares its queue anew when that has gone with a server."""
+    async def _prepare_connection(self, connection: Line) -> None:
+        """Declare the queue again if it was lost with a server, as an application would."""
         if self._unroutable:
             self._unroutable = False
-            await line.declare()
+            await connection.declare()
 
     async def attempt(self, seq: int) -> Result:
-        if isinstance(line := await self._usable(), Result):
-            return line
-        if line.ended or line.blocked:
-            return Result("fail", line.ended or f"the server blocks publishers: {line.blocked}")
+        """Publish message number `seq`. The outcome is "ok" if confirmed, "fail" if not queued, "info" if unknown."""
+        connection = await self._get_connection()
+        if isinstance(connection, Result):
+            return connection
+        if connection.ended or connection.blocked:
+            return Result("fail", connection.ended or f"the server blocks publishers: {connection.blocked}")
         sent = time.monotonic()
         try:
-            async with asyncio.timeout(_CONFIRM_S):
-                answer = await line.publish(str(self.note(seq)))
+            async with asyncio.timeout(_CONFIRM_TIMEOUT_S):
+                confirmation = await connection.publish(str(self.note(seq)))
         except OSError as error:
-            if not (self._spec.get("keeps") or line.blocked):
-                line.close()
+            if not (self._spec.get("keeps") or connection.blocked):
+                connection.close()
             return Result("info", f"not confirmed: {words_of(error)}", sent=sent, key=self._queue)
-        if answer == "ack":
+        if confirmation == "ack":
             return Result("ok", sent=sent, key=self._queue)
-        if answer == "nack":
-            return Result("info", "the server has answered with basic.nack", sent=sent, key=self._queue)
+        if confirmation == "nack":
+            return Result("info", "the server responded with basic.nack", sent=sent, key=self._queue)
         self._unroutable = True
-        line.close()
-        return Result("fail", "the message was returned: no queue takes it", sent=sent, key=self._queue)
+        connection.close()
+        return Result("fail", "the message was returned as unroutable", sent=sent, key=self._queue)
 
 
-class Reader(_Connected):
-    """One consumer. An attempt reports what has arrived since the last, and acknowledges only what it reports."""
+class Reader(_AmqpProbe):
+    """Consumes the test queue. It acknowledges a message only when an attempt reports its delivery."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         super().__init__(spec)
         self._arrived: list[tuple[Line, int, Consumed]] = []
-        self._count = 0
+        self._delivery_count = 0
 
     def intent(self, seq: int) -> Mapping[str, Any]:
+        """Return no details of a planned write for the journal, because a consumer writes nothing."""
         del seq
         return {}
 
-    async def _set_up(self, line: Line) -> None:
-        def take(tag: int, text: str, again: bool) -> None:
-            self._count += 1
-            position = None if again else self._count
-            self._arrived.append((line, tag, Consumed("deliver", text, key=self._queue, position=position)))
+    async def _prepare_connection(self, connection: Line) -> None:
+        """Subscribe to the test queue, and buffer its deliveries for the next attempt."""
 
-        await line.consume(take)
+        def on_message(tag: int, text: str, redelivered: bool) -> None:
+            self._delivery_count += 1
+            position = None if redelivered else self._delivery_count
+            self._arrived.append((connection, tag, Consumed("deliver", text, key=self._queue, position=position)))
+
+        await connection.consume(on_message)
 
     async def attempt(self, seq: int) -> Result:
+        """Report and acknowledge the messages that have arrived since the last attempt."""
         del seq
-        if not self._arrived and isinstance(trouble := await self._usable(), Result):
-            return trouble
-        taken, self._arrived = self._arrived[:_MOST_REPORTED], self._arrived[_MOST_REPORTED:]
-        newest = {line: tag for line, tag, _ in taken}
-        sent = {line for line, tag in newest.items() if line.ack(tag)}
-        acks = [Consumed("ack", one.note, "info", self._queue) for line, _, one in taken if line in sent]
-        return Result("ok", consumed=[*(one for *_, one in taken), *acks])
+        if not self._arrived:
+            connection_or_failure = await self._get_connection()
+            if isinstance(connection_or_failure, Result):
+                return connection_or_failure
+        batch = self._arrived[:_MAX_DELIVERIES_PER_RESULT]
+        self._arrived = self._arrived[_MAX_DELIVERIES_PER_RESULT:]
+        last_tags = {connection: tag for connection, tag, _ in batch}
+        acked_connections = {connection for connection, tag in last_tags.items() if connection.ack(tag)}
+        events = [delivery for _, _, delivery in batch]
+        for connection, _, delivery in batch:
+            if connection in acked_connections:
+                events.append(Consumed("ack", delivery.note, "info", self._queue))
+        return Result("ok", consumed=events)
 
 
 def PROBE(spec: Mapping[str, Any]) -> LedgerProbe:  # noqa: N802 (the name that the observer looks for)
-    """The reader where the setting `consumes` says so."""
+    """Return a consumer if the spec sets `consumes`, or else a publisher."""
     return Reader(spec) if spec.get("consumes") else Sender(spec)

@@ -1,4 +1,4 @@
-"""AMQP in the observer: one connection on pika's asyncio adapter, and what the store asks through it."""
+"""An AMQP connection on pika's asyncio adapter, and the queries that use it. They run in the observer's pod."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from pika.spec import Basic
 from holdfast.plugin.probe import tls_context, words_of
 
 Told = Mapping[str, Any]  # host, port, user, password, vhost, tls; and queue, durable, arguments, persistent
-_HEARTBEAT_S = 5  # pika gives a silent server up after 10 to 20 seconds then
+_HEARTBEAT_S = 5  # pika then drops an unresponsive server after 10 to 20 seconds
 _PREFETCH = 400  # each is reported as delivered and as acknowledged, and a result holds 1000 entries
-_EVERY_S = 0.5  # between two looks for a consumer that is still there
+_CONSUMER_POLL_INTERVAL_S = 0.5
 
 logging.getLogger("pika").setLevel(logging.CRITICAL)  # it logs every refused connection with a traceback
 
@@ -28,11 +28,12 @@ logging.getLogger("pika").setLevel(logging.CRITICAL)  # it logs every refused co
 class Line:
     """A connection with one channel in confirm mode. It resends nothing, and every error is a ConnectionError."""
 
-    def __init__(self, told: Told) -> None:
-        self._told, self._loop = told, asyncio.get_running_loop()
+    def __init__(self, settings: Told) -> None:
+        self._settings = settings
+        self._loop = asyncio.get_running_loop()
         self._connection: Any = None
         self._channel: Any = None
-        self._awaited: set[asyncio.Future[Any]] = set()
+        self._pending_futures: set[asyncio.Future[Any]] = set()
         self._unconfirmed: dict[int, tuple[str, Callable[[Any], None]]] = {}
         self._returned: set[str] = set()
         self._published = 0
@@ -40,27 +41,31 @@ class Line:
         self.blocked = ""  # the alarm for which the server has stopped reading from it
 
     @classmethod
-    async def opened(cls, told: Told, within: float, then: Callable[[Line], Awaitable[object]] | None = None) -> Line:
-        """`then`: what else must succeed in that time. Raises OSError."""
-        line = cls(told)
+    async def opened(
+        cls, settings: Told, within: float, prepare: Callable[[Line], Awaitable[object]] | None = None
+    ) -> Line:
+        """Open a connection and run `prepare` on it, all in `within` seconds. Raise OSError if that fails."""
+        connection = cls(settings)
         try:
             async with asyncio.timeout(within):
-                await line._open(within)
-                if then:
-                    await then(line)
+                await connection._open(within)
+                if prepare:
+                    await prepare(connection)
         except BaseException:
-            line.close()
+            connection.close()
             raise
-        return line
+        return connection
 
     async def _open(self, within: float) -> None:
-        told, tls = self._told, self._told.get("tls")
-        found = await self._loop.getaddrinfo(told["host"], None, type=socket.SOCK_STREAM)
+        """Connect to a random address of the host, open a channel, and enable publisher confirms."""
+        settings = self._settings
+        tls = settings.get("tls")
+        addresses = await self._loop.getaddrinfo(settings["host"], None, type=socket.SOCK_STREAM)
         parameters = pika.ConnectionParameters(
-            str(secrets.choice(found)[4][0]),  # of a headless Service, pika would always begin with the same pod
-            told["port"],
-            told["vhost"],
-            pika.PlainCredentials(told["user"], told["password"]),
+            str(secrets.choice(addresses)[4][0]),  # with a headless Service, pika would always try the same pod first
+            settings["port"],
+            settings["vhost"],
+            pika.PlainCredentials(settings["user"], settings["password"]),
             heartbeat=_HEARTBEAT_S,
             ssl_options=None if tls is None else pika.SSLOptions(tls_context(tls)),
             connection_attempts=1,
@@ -70,94 +75,106 @@ class Line:
         )
 
         def connect(done: Callable[[Any], None]) -> None:
-            self._connection = AsyncioConnection(parameters, done, self._end, self._end, self._loop)
+            self._connection = AsyncioConnection(parameters, done, self._on_closed, self._on_closed, self._loop)
 
-        await self._call(connect)
+        await self._as_future(connect)
         self._connection.add_on_connection_blocked_callback(self._on_alarm)
         self._connection.add_on_connection_unblocked_callback(self._on_alarm)
-        self._channel = await self._call(lambda done: self._connection.channel(on_open_callback=done))
-        self._channel.add_on_close_callback(self._end)
+        self._channel = await self._as_future(lambda done: self._connection.channel(on_open_callback=done))
+        self._channel.add_on_close_callback(self._on_closed)
         self._channel.add_on_cancel_callback(lambda _: self.close("the server has cancelled the consumer"))
         self._channel.add_on_return_callback(lambda *returned: self._returned.add(returned[-1].decode()))
-        await self._call(lambda done: self._channel.confirm_delivery(self._on_confirm, done))
+        await self._as_future(lambda done: self._channel.confirm_delivery(self._on_confirm, done))
 
     async def declare(self, *, passive: bool = False) -> int:
-        """Makes holdfast's queue, or with `passive` only looks for it. Returns the number of its consumers."""
-        name, how = self._told["queue"], {key: self._told[key] for key in ("durable", "arguments")}
-        frame = await self._call(lambda done: self._channel.queue_declare(name, passive, callback=done, **how))
+        """Declare the test queue, or with `passive` only check that it exists. Return its number of consumers."""
+        name = self._settings["queue"]
+        options = {key: self._settings[key] for key in ("durable", "arguments")}
+        frame = await self._as_future(lambda done: self._channel.queue_declare(name, passive, callback=done, **options))
         return int(frame.method.consumer_count)
 
     async def delete(self) -> None:
-        await self._call(lambda done: self._channel.queue_delete(self._told["queue"], callback=done))
+        """Delete the test queue."""
+        await self._as_future(lambda done: self._channel.queue_delete(self._settings["queue"], callback=done))
 
     async def publish(self, text: str) -> str:
-        """Returns "ack", "nack", or "return" where no queue has taken it."""
+        """Publish a message to the test queue. Return "ack", "nack", or "return" if it was unroutable."""
 
         def send(done: Callable[[Any], None]) -> None:
-            properties = pika.BasicProperties(delivery_mode=2 if self._told["persistent"] else 1)
-            self._channel.basic_publish("", self._told["queue"], text.encode(), properties, mandatory=True)
+            properties = pika.BasicProperties(delivery_mode=2 if self._settings["persistent"] else 1)
+            self._channel.basic_publish("", self._settings["queue"], text.encode(), properties, mandatory=True)
             self._published += 1
             self._unconfirmed[self._published] = (text, done)
 
-        return str(await self._call(send))
+        return str(await self._as_future(send))
 
-    async def consume(self, take: Callable[[int, str, bool], None]) -> None:
-        """`take` gets the tag and the text of each message, and whether it may have been delivered before."""
+    async def consume(self, on_message: Callable[[int, str, bool], None]) -> None:
+        """Subscribe to the test queue. `on_message` receives each delivery tag, body and `redelivered` flag."""
 
         def deliver(_channel: object, method: Any, _properties: object, body: bytes) -> None:
-            take(method.delivery_tag, body.decode(errors="replace"), method.redelivered)
+            on_message(method.delivery_tag, body.decode(errors="replace"), method.redelivered)
 
-        await self._call(lambda done: self._channel.basic_qos(prefetch_count=_PREFETCH, callback=done))
-        await self._call(lambda done: self._channel.basic_consume(self._told["queue"], deliver, callback=done))
+        await self._as_future(lambda done: self._channel.basic_qos(prefetch_count=_PREFETCH, callback=done))
+        await self._as_future(lambda done: self._channel.basic_consume(self._settings["queue"], deliver, callback=done))
 
     def ack(self, tag: int) -> bool:
-        """Acknowledges all up to this one. Whether that was sent: AMQP does not confirm it."""
-        if sent := not self.ended and bool(self._channel.is_open):
-            self._channel.basic_ack(tag, multiple=True)
-        return sent
+        """Acknowledge all deliveries up to `tag`. Return whether the ack was sent; AMQP does not confirm it."""
+        if self.ended or not self._channel.is_open:
+            return False
+        self._channel.basic_ack(tag, multiple=True)
+        return True
 
     async def until(self, start: Callable[[Callable[[Any], None]], Awaitable[object]]) -> None:
-        """Waits until the function that `start` gets is called."""
-        called: list[Callable[[Any], None]] = []
-        waiting = self._call(called.append)
+        """Run `start(done)`, and wait until `done` is called. Raise ConnectionError if the connection closes first."""
+        callbacks: list[Callable[[Any], None]] = []
+        waiting = self._as_future(callbacks.append)
         try:
-            await start(called[0])
+            await start(callbacks[0])
             await waiting
         finally:
             waiting.cancel()
 
-    def close(self, why: str = "the connection was given up") -> None:
-        """Says goodbye without waiting. If the server is silent, its missing heartbeats end the connection."""
-        self.ended = self.ended or why
-        for future in [*self._awaited]:
+    def close(self, reason: str = "holdfast abandoned the connection") -> None:
+        """Fail all pending operations with `reason`, and start closing the connection without waiting.
+
+        If the server is unresponsive, its missing heartbeats end the connection.
+        """
+        self.ended = self.ended or reason
+        for future in [*self._pending_futures]:
             if not future.done():
                 future.set_exception(ConnectionError(self.ended))
         with contextlib.suppress(pika.exceptions.AMQPError):
             if self._connection and not (self._connection.is_closing or self._connection.is_closed):
                 self._connection.close()
 
-    def _call(self, start: Callable[[Callable[[Any], None]], object]) -> asyncio.Future[Any]:
+    def _as_future(self, start: Callable[[Callable[[Any], None]], object]) -> asyncio.Future[Any]:
+        """Start a callback-style pika operation, and return a future for the value that its callback receives."""
         if self.ended:
             raise ConnectionError(self.ended)
         future = self._loop.create_future()
         try:
-            start(lambda answer: None if future.done() else future.set_result(answer))
+            start(lambda result: None if future.done() else future.set_result(result))
         except pika.exceptions.AMQPError as error:
-            self._end(None, error)
+            self._on_closed(None, error)
             raise ConnectionError(self.ended) from error
-        self._awaited.add(future)
-        future.add_done_callback(self._awaited.discard)
+        self._pending_futures.add(future)
+        future.add_done_callback(self._pending_futures.discard)
         return future
 
-    def _end(self, _: object, error: BaseException) -> None:
+    def _on_closed(self, _: object, error: BaseException) -> None:
+        """Record why pika closed the connection or channel, and fail all pending operations."""
         self.close(repr(_root_cause(error)))
 
     def _on_alarm(self, _: object, frame: Any) -> None:
+        """Record the resource alarm for which the server blocks publishers, or clear it when they are unblocked."""
         self.blocked = getattr(frame.method, "reason", "")
 
     def _on_confirm(self, frame: Any) -> None:
-        last, verdict = frame.method.delivery_tag, "ack" if isinstance(frame.method, Basic.Ack) else "nack"
-        for tag in [one for one in self._unconfirmed if one <= last] if frame.method.multiple else [last]:
+        """Complete the publishes that a basic.ack or basic.nack frame covers."""
+        last_tag = frame.method.delivery_tag
+        verdict = "ack" if isinstance(frame.method, Basic.Ack) else "nack"
+        tags = [tag for tag in self._unconfirmed if tag <= last_tag] if frame.method.multiple else [last_tag]
+        for tag in tags:
             text, done = self._unconfirmed.pop(tag)
             done("return" if text in self._returned else verdict)
             self._returned.discard(text)
@@ -174,49 +191,58 @@ def _root_cause(error: BaseException) -> BaseException:
     return error
 
 
-async def _drain(line: Line) -> dict[str, Any]:
-    """Takes everything up to a mark of its own: the number of messages that a server tells may be stale."""
-    mark, taken = f"end:{secrets.token_hex(8)}", list[tuple[str, bool]]()
+async def _drain(connection: Line) -> dict[str, Any]:
+    """Consume the whole test queue, and return (body, redelivered) pairs under "messages".
+
+    An end marker is published to find the end, because the server's message count may be stale.
+    """
+    end_marker = f"end:{secrets.token_hex(8)}"
+    messages: list[tuple[str, bool]] = []
     try:
-        while await line.declare(passive=True):  # what a consumer holds comes back only when the server misses it
-            await asyncio.sleep(_EVERY_S)
+        # Unacknowledged messages are requeued only once the server notices that their consumer is gone.
+        while await connection.declare(passive=True):
+            await asyncio.sleep(_CONSUMER_POLL_INTERVAL_S)
     except ConnectionError as error:
-        if "NOT_FOUND - no queue" in str(error):  # it has gone with a server, and so have its messages
+        if "NOT_FOUND - no queue" in str(error):  # the queue and its messages were lost with a server
             return {"messages": []}
         raise
 
-    async def start(done: Callable[[Any], None]) -> None:
-        def take(tag: int, text: str, again: bool) -> None:
-            line.ack(tag)
-            if text == mark:
+    async def consume_to_marker(done: Callable[[Any], None]) -> None:
+        def on_message(tag: int, text: str, redelivered: bool) -> None:
+            connection.ack(tag)
+            if text == end_marker:
                 done(None)
             else:
-                taken.append((text, again))
+                messages.append((text, redelivered))
 
-        if await line.publish(mark) != "ack":
-            raise ConnectionError("the queue has not accepted the mark for its end")
-        await line.consume(take)
+        if await connection.publish(end_marker) != "ack":
+            raise ConnectionError("the test queue rejected the end marker that holdfast needs to read it back")
+        await connection.consume(on_message)
 
-    await line.until(start)
-    return {"messages": taken}
+    await connection.until(consume_to_marker)
+    return {"messages": messages}
 
 
-def _query(ask: Callable[[Line], Awaitable[object]]) -> Callable[[Told, float], Awaitable[dict[str, Any]]]:
-    async def query(question: Told, within: float) -> dict[str, Any]:
+def _with_new_connection(
+    operation: Callable[[Line], Awaitable[object]],
+) -> Callable[[Told, float], Awaitable[dict[str, Any]]]:
+    """Wrap an operation as a query that opens its own connection, and returns any failure under "error"."""
+
+    async def query(request: Told, within: float) -> dict[str, Any]:
         try:
             async with asyncio.timeout(within):
-                with contextlib.closing(await Line.opened(question, within)) as line:
-                    answer = await ask(line)
+                with contextlib.closing(await Line.opened(request, within)) as connection:
+                    result = await operation(connection)
         except OSError as error:
             return {"error": words_of(error)}
-        return answer if isinstance(answer, dict) else {}
+        return result if isinstance(result, dict) else {}
 
     return query
 
 
 QUERIES = {
-    "sign_in": _query(lambda _: asyncio.sleep(0)),
-    "declare": _query(Line.declare),
-    "delete": _query(Line.delete),
-    "drain": _query(_drain),
+    "sign_in": _with_new_connection(lambda _: asyncio.sleep(0)),
+    "declare": _with_new_connection(Line.declare),
+    "delete": _with_new_connection(Line.delete),
+    "drain": _with_new_connection(_drain),
 }

@@ -13,21 +13,23 @@ from holdfast.plugin.store import LONGEST_S, Finding
 
 PREFIX = "holdfast."
 POLICY = "effective_policy_definition"
-MOST_PER_S = 50.0  # messages a second of the senders, which pile up while nobody reads
-LIFE_S = 3600  # an unused queue of holdfast's is deleted by the server after this
-_MOST = int(1.5 * MOST_PER_S * LONGEST_S)  # messages of a scenario, with those of a sender beside a server
+MOST_PER_S = 50.0  # limits the publishers, because their messages pile up while there is no consumer
+LIFE_S = 3600  # the server deletes a test queue that is unused for this long
+_MAX_MESSAGES = int(
+    1.5 * MOST_PER_S * LONGEST_S
+)  # per scenario, including those of a publisher that is pinned to one server
 LONGEST_WAIT_MS = int(2000 * LONGEST_S)
-# A policy that matches holdfast's queue must allow so much, or it would drop messages that then seem lost.
-_LEAST = {
-    "max-length": _MOST,
-    "max-length-bytes": 100 * _MOST,
+# A policy with lower limits would drop messages from the test queue, and they would seem lost.
+_MIN_POLICY_LIMITS = {
+    "max-length": _MAX_MESSAGES,
+    "max-length-bytes": 100 * _MAX_MESSAGES,
     "message-ttl": LONGEST_WAIT_MS,
     "expires": LONGEST_WAIT_MS,
+    "delivery-limit": 5,
 }
-_LEAST |= {"delivery-limit": 5}
 # `queue-mode` and `queue-version` are not copied. They do not change when a message is confirmed, and RabbitMQ 4.3
 # rejects values for a new queue that it still tolerates in a policy or on an existing queue.
-_COPIED = ("max-priority", "single-active-consumer")
+_COPIED_SETTINGS = ("max-priority", "single-active-consumer")
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,55 +44,71 @@ class Queue:
 
     @property
     def type(self) -> str:
+        """The queue type, such as "classic" or "quorum"."""
         return str(self.told.get("type", "classic"))
 
     @property
     def leader(self) -> str:
-        """The node that leads it, or has it."""
+        """The RabbitMQ node that leads a quorum queue, or hosts a classic queue."""
         return str(self.told.get("leader") or self.told.get("node", ""))
 
     @property
     def members(self) -> Sequence[str]:
+        """The RabbitMQ nodes that hold a replica of the queue."""
         return self.told.get("members") or [self.leader]
 
     @property
     def policy(self) -> Mapping[str, Any]:
+        """The effective policy definition, which is empty if no policy applies."""
         return self.told.get(POLICY) or {}
 
     @property
     def outlives_clients(self) -> bool:
+        """Whether the queue remains after its clients disconnect: it is neither exclusive nor auto-delete."""
         return not (self.told.get("exclusive") or self.told.get("auto_delete"))
 
     @property
     def holds_transient(self) -> bool:
-        """Whether its statistics show such messages. The sizes are of one moment, which the counts need not be."""
-        every, persistent = (self.told.get(key, 0) for key in ("message_bytes", "message_bytes_persistent"))
-        return bool(self.type == "classic" and self.told["durable"] and every > persistent)
+        """Whether this is a durable classic queue that currently holds non-persistent messages.
+
+        Byte totals are compared because they are sampled together, which the message counts may not be.
+        """
+        total, persistent = (self.told.get(key, 0) for key in ("message_bytes", "message_bytes_persistent"))
+        return bool(self.type == "classic" and self.told["durable"] and total > persistent)
 
     @property
     def strength(self) -> tuple[bool, bool, int, bool]:
-        """What it outlives, for comparison."""
+        """A sort key by which the queue that is most likely to lose messages comes first."""
         return self.told["durable"], self.type != "classic", len(self.members), not self.holds_transient
 
     def setting(self, key: str) -> Any:
-        """From its arguments or its policy; None where neither has it."""
-        argument, policy = self.told["arguments"].get(f"x-{key}"), self.policy.get(key)
-        first, second = (policy, argument) if (key, self.type) == ("overflow", "quorum") else (argument, policy)
-        return second if first is None else first
+        """Return a setting's effective value from the queue's arguments or policy, or None if neither has it."""
+        from_argument = self.told["arguments"].get(f"x-{key}")
+        from_policy = self.policy.get(key)
+        if key == "overflow" and self.type == "quorum":  # only here does the policy take precedence
+            return from_argument if from_policy is None else from_policy
+        return from_policy if from_argument is None else from_argument
 
     def arguments_of_copy(self, name: str) -> dict[str, Any]:
-        """For a queue of this name that is as safe as this one, but drops nothing and passes nothing on."""
-        placed = {"x-quorum-initial-group-size": len(self.members), "x-queue-leader-locator": "client-local"}
-        quorum = placed if self.type == "quorum" else {}
-        copied = {
-            f"x-{key}": self.setting(key) for key in _COPIED if not quorum or f"x-{key}" in self.told["arguments"]
-        }
+        """Return the arguments for a test queue `name` that is as durable as this one, but drops and
+        forwards nothing.
+        """
+        is_quorum = self.type == "quorum"
+        arguments: dict[str, Any] = {}
+        for key in _COPIED_SETTINGS:
+            if is_quorum and f"x-{key}" not in self.told["arguments"]:
+                continue
+            value = self.setting(key)
+            if value is not None:
+                arguments[f"x-{key}"] = value
+        if is_quorum:
+            arguments["x-quorum-initial-group-size"] = len(self.members)
+            arguments["x-queue-leader-locator"] = "client-local"
         return {
-            **{key: value for key, value in copied.items() if value is not None},
-            **quorum,
+            **arguments,
             "x-queue-type": self.type,
             "x-expires": LIFE_S * 1000,
-            # These go before a policy's, and lead nowhere.
+            # These override a policy's dead-letter settings, and route to no queue.
             "x-dead-letter-exchange": "",
             "x-dead-letter-routing-key": f"{name}.nowhere",
         }
@@ -98,41 +116,56 @@ class Queue:
     # Released methods, which holdfast no longer calls.
 
     def uncopied(self) -> Iterator[Finding]:
+        """Yield a finding if the queue has too few replicas to survive the loss of a server."""
         yield from _rules().detect_too_few_copies(self)
 
     def endangered(self) -> Iterator[Finding]:
+        """Yield a finding if the queue currently holds messages that a restart would lose."""
         yield from _rules().detect_transient_elsewhere(self)
 
     def unwritten(self, *, persistent: bool) -> Iterator[Finding]:
+        """Yield a finding if the queue's messages are not written to disk."""
         yield from _rules().detect_transient(self, persistent=persistent)
 
     def dropping(self, exchanges: Container[str]) -> Iterator[Finding]:
+        """Yield the settings under which the queue drops messages while it has no consumer."""
         yield from _rules().detect_dropped_messages(self, exchanges)
 
 
-def policy_of(name: str, kind: str, *policies: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
-    """What a queue gets from the users' policies and the operator's: of each the highest, and of limits the lower."""
+def policy_of(queue_name: str, queue_type: str, *policy_lists: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
+    """Return the effective policy for a queue, given the lists of user policies and operator policies.
+
+    The matching policy with the highest priority applies from each list. If both set a limit, the lower one wins.
+    """
     merged: dict[str, Any] = {}
-    for some in policies:
-        if matching := [one for one in some if _covers(one, name, kind)]:
-            for key, value in max(matching, key=lambda one: int(one["priority"]))["definition"].items():
-                merged[key] = min(value, merged[key]) if key in _LEAST and key in merged else value
+    for policies in policy_lists:
+        matching = [policy for policy in policies if _policy_applies(policy, queue_name, queue_type)]
+        if not matching:
+            continue
+        winner = max(matching, key=lambda policy: int(policy["priority"]))
+        for key, value in winner["definition"].items():
+            merged[key] = min(value, merged[key]) if key in _MIN_POLICY_LIMITS and key in merged else value
     return merged
 
 
-def _covers(policy: Mapping[str, Any], name: str, kind: str) -> bool:
-    applies = policy["apply-to"] in ("all", "queues", f"{kind}_queues")
+def _policy_applies(policy: Mapping[str, Any], queue_name: str, queue_type: str) -> bool:
+    """Return whether a policy matches a queue of this name and type."""
+    applies = policy["apply-to"] in ("all", "queues", f"{queue_type}_queues")
     try:
         mirrors = "ha-mode" in policy["definition"]
-        return applies and (kind == "classic" or not mirrors) and bool(re.search(policy["pattern"], name))
-    except re.error:  # a pattern of PCRE that Python lacks; the declared queue tells
+        return applies and (queue_type == "classic" or not mirrors) and bool(re.search(policy["pattern"], queue_name))
+    except re.error:  # PCRE syntax that Python lacks; the test queue's policy is checked again once it is declared
         return False
 
 
 def unfit(policy: Mapping[str, Any]) -> list[str]:
-    """The keys of a policy under which holdfast's queue would drop messages, or reach into another broker."""
-    low = [f"{key} {policy[key]}" for key, least in _LEAST.items() if 0 <= policy.get(key, least) < least]
-    return [*low, *(key for key in policy if key.startswith("federation-upstream"))]
+    """Return the settings of a policy that would make the test queue drop messages, or federate with
+    another broker.
+    """
+    too_low = [
+        f"{key} {policy[key]}" for key, minimum in _MIN_POLICY_LIMITS.items() if 0 <= policy.get(key, minimum) < minimum
+    ]
+    return [*too_low, *(key for key in policy if key.startswith("federation-upstream"))]
 
 
 def _rules() -> ModuleType:

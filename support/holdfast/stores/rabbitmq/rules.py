@@ -24,7 +24,9 @@ from holdfast.stores.rabbitmq.queues import LONGEST_WAIT_MS, Queue
 _AT_RISK = PromisesAtRisk(
     spare=("QU-102",), readiness=("QU-102",), budget=("QU-106",), machines=("QU-102",), volume=("QU-103",)
 )
-_ANEW = "A queue's type and durability cannot be changed: declare a new one, move the senders, and empty the old one."
+_REDECLARE_ADVICE = (
+    "A queue's type and durability cannot be changed: declare a new one, move the publishers, and drain the old one."
+)
 
 
 def check_manifests(workload: DeclaredWorkload, server: Json, config: Mapping[str, str]) -> Iterator[Finding]:
@@ -36,27 +38,27 @@ def check_manifests(workload: DeclaredWorkload, server: Json, config: Mapping[st
         yield from _detect_ordered_start(workload, server)
 
 
-# --- A queue that stops with one server ---
+# --- A queue that stops when one server is down ---
 
-_GROW = "Give it three members on three servers, with the command `add_member` of `rabbitmq-queues`."
+_ADD_MEMBERS_FIX = "Give it three members on three servers, with the command `add_member` of `rabbitmq-queues`."
 NO_COPY = Rule(
     "rabbitmq-no-copy",
     summary="a classic queue in a cluster",
-    fix=f"Declare the queue with `x-queue-type: quorum`. {_ANEW}",
+    fix=f"Declare the queue with `x-queue-type: quorum`. {_REDECLARE_ADVICE}",
     promises=("QU-101", "QU-102", "QU-104", "QU-106"),
     stops=Stops.PRIMARY,
 )
 ONE_MEMBER = Rule(
     "rabbitmq-one-member",
     summary="a quorum queue with one member, in a cluster",
-    fix=_GROW,
+    fix=_ADD_MEMBERS_FIX,
     promises=("QU-101", "QU-102", "QU-104", "QU-106"),
     stops=Stops.PRIMARY,
 )
 TWO_MEMBERS = Rule(
     "rabbitmq-two-members",
     summary="a quorum queue has no majority without one of its two members",
-    fix=_GROW,
+    fix=_ADD_MEMBERS_FIX,
     promises=("QU-102", "QU-104", "QU-106"),
 )
 
@@ -64,13 +66,14 @@ TWO_MEMBERS = Rule(
 def detect_too_few_copies(queue: Queue) -> Iterator[Finding]:
     """Check whether a queue in a cluster survives the loss of one server."""
     if queue.type == "classic" and queue.policy.get("ha-mode"):
-        text = f"the messages have no safe copy: {queue.name} is a mirrored queue, which a partition can empty"
+        text = f"the messages are not safely replicated: {queue.name} is a mirrored queue, which a partition can empty"
         yield NO_COPY.found(text, ("QU-101", "QU-103", "QU-105"))
     elif len(queue.members) == 1:
         rule = NO_COPY if queue.type == "classic" else ONE_MEMBER
-        yield rule.found(f"the messages have no copy: {queue.name} is a {queue.type} queue on {queue.leader} alone")
+        text = f"the messages are not replicated: {queue.name} is a {queue.type} queue on {queue.leader} alone"
+        yield rule.found(text)
     elif len(queue.members) == 2:
-        yield TWO_MEMBERS.found(f"{queue.name} has two members, so one alone is no majority")
+        yield TWO_MEMBERS.found(f"{queue.name} has only two members, so it loses its quorum if one fails")
 
 
 # --- Messages that a restart loses ---
@@ -78,22 +81,22 @@ def detect_too_few_copies(queue: Queue) -> Iterator[Finding]:
 TRANSIENT_QUEUE = Rule(
     "rabbitmq-transient-queue",
     summary="a queue is not durable; also one that the profile does not name, while it holds messages",
-    fix=f"Declare the queue as durable. {_ANEW}",
+    fix=f"Declare the queue as durable. {_REDECLARE_ADVICE}",
     promises=("QU-101", "QU-103"),
     stops=Stops.PRIMARY,
 )
 TRANSIENT_MESSAGES = Rule(
     "rabbitmq-transient-messages",
     summary="transient messages in a classic queue; also in one that the profile does not name",
-    fix="Publish with `delivery_mode` 2 and say `persistent: true` in the profile, or use a quorum queue.",
+    fix="Publish with `delivery_mode` 2 and set `persistent: true` in the profile, or use a quorum queue.",
     promises=("QU-101", "QU-103"),
     stops=Stops.PRIMARY,
 )
 UNSEEN = Rule(
     "rabbitmq-unseen-queues",
     summary="queues in virtual hosts that the user may not list",
-    fix="Let holdfast's user list them, without any right to them: give it permissions on that vhost that match "
-    "no name.",
+    fix="Give holdfast's user permissions on those virtual hosts with patterns that match no name. It can then list "
+    "their queues, but not use them.",
 )
 
 
@@ -114,13 +117,13 @@ def detect_transient_elsewhere(queue: Queue) -> Iterator[Finding]:
     if queue.holds_transient:
         yield TRANSIENT_MESSAGES.found(f"{opening} holds transient ones")
     elif not queue.told["durable"] and queue.told.get("message_bytes"):
-        yield TRANSIENT_QUEUE.found(f"{opening} holds some, and is not durable")
+        yield TRANSIENT_QUEUE.found(f"{opening} holds messages, and is not durable")
 
 
 def detect_hidden_queues(count: int) -> Iterator[Finding]:
     """Report the queues that holdfast's user may not list."""
     if count:
-        yield UNSEEN.found(f"{count} queues in other virtual hosts are not judged, but a fault hits them, too")
+        yield UNSEEN.found(f"{count} queues in other virtual hosts could not be checked, but a fault hits them, too")
 
 
 # --- Messages that are dropped while the consumers are down ---
@@ -135,14 +138,14 @@ VANISHES = Rule(
 DROPS_HEAD = Rule(
     "rabbitmq-drops-oldest",
     summary="a length limit without `reject-publish` or a dead-letter exchange",
-    fix="Set `overflow: reject-publish` beside the length limit, so that senders learn of a full queue.",
+    fix="Set `overflow: reject-publish` along with the length limit, so that publishers learn of a full queue.",
     promises=("QU-101",),
     stops=Stops.PRIMARY,
 )
 EXPIRES = Rule(
     "rabbitmq-messages-expire",
     summary="a TTL without a dead-letter exchange",
-    fix="If they must not vanish unread, set a `dead-letter-exchange` that exists.",
+    fix="If expired messages must not be lost, set a `dead-letter-exchange` that exists.",
     promises=("QU-103",),
 )
 
@@ -153,7 +156,7 @@ def detect_dropped_messages(queue: Queue, existing_exchanges: Container[str]) ->
     if not queue.outlives_clients:
         yield VANISHES.found(f"{queue.name} is deleted with its messages when its clients are gone")
     elif expires_ms is not None and expires_ms < LONGEST_WAIT_MS:
-        text = f"{queue.name} is deleted with its messages after {expires_ms / 1000:g} s without a reader"
+        text = f"{queue.name} is deleted with its messages after {expires_ms / 1000:g} s without a consumer"
         yield VANISHES.found(text)
     if queue.setting("dead-letter-exchange") in existing_exchanges:
         return
@@ -185,12 +188,12 @@ PARTITIONS = Rule(
 
 
 def detect_unsafe_partition_handling(pod: str, handling: str | None) -> list[Finding]:
-    """Check `cluster_partition_handling` of a server without Khepri. It is empty if it could not be read."""
+    """Report an unsafe `cluster_partition_handling` on a server without Khepri. `handling` is empty if unreadable."""
     if handling in ("pause_minority", "pause_if_all_down"):
         return []
     if not handling:
         return [PARTITIONS.found(f"cluster_partition_handling cannot be read in {pod}")]
-    return [PARTITIONS.found(f"cluster_partition_handling is {handling}, so both sides of a partition go on")]
+    return [PARTITIONS.found(f"cluster_partition_handling is {handling}, so both sides of a partition keep running")]
 
 
 # --- Alarms ---
@@ -198,7 +201,7 @@ def detect_unsafe_partition_handling(pod: str, handling: str | None) -> list[Fin
 NEAR_ALARM = Rule(
     "rabbitmq-near-alarm",
     summary="less than 64 MiB until an alarm",
-    fix="Empty its queues, or give it more memory or disk: during an alarm every sender is blocked.",
+    fix="Drain the server's queues, or give it more memory or disk: an alarm blocks every publisher.",
     stops=Stops.WRITES,
 )
 _MIB = 2**20
@@ -208,12 +211,12 @@ def detect_near_alarm(node: str, resource: str, bytes_left: int, bytes_needed: i
     """Check how far a node is from its alarm for "memory" or "disk"."""
     if bytes_left < bytes_needed:
         margin = f"{node} has {max(bytes_left, 0) // _MIB} MiB until its {resource} alarm"
-        yield NEAR_ALARM.found(f"{margin}, and {bytes_needed // _MIB} are needed")
+        yield NEAR_ALARM.found(f"{margin}, and the test needs {bytes_needed // _MIB} MiB")
 
 
 def failed_alarm_check(error: Exception) -> Finding:
     """Return the finding for a server whose health check for alarms has failed."""
-    return NEAR_ALARM.found(f"an alarm is not ruled out: {error}", passing=True)
+    return NEAR_ALARM.found(f"a memory or disk alarm may be active: {error}", passing=True)
 
 
 # --- Forming the cluster ---
@@ -228,7 +231,7 @@ CHANGING_NAME = Rule(
 )
 NO_CLUSTER = Rule(
     "rabbitmq-no-peer-discovery",
-    summary="nothing joins the servers",
+    summary="several servers without peer discovery",
     fix="Set `cluster_formation.peer_discovery_backend`. Move the messages first: only a server without data joins.",
     promises=("QU-101", "QU-102", "QU-103"),
     chart_values={
@@ -238,7 +241,7 @@ NO_CLUSTER = Rule(
 IN_ORDER = Rule(
     "rabbitmq-ordered-start",
     summary="`podManagementPolicy: OrderedReady`",
-    fix="Set `podManagementPolicy: Parallel`. A StatefulSet takes that only when it is made: delete it with "
+    fix="Set `podManagementPolicy: Parallel`. The field is immutable, so delete the StatefulSet with "
     "`--cascade=orphan` first.",
     promises=("QU-103",),
     stops=Stops.OUTAGE,
@@ -250,7 +253,10 @@ IN_ORDER = Rule(
 
 
 def _detect_changing_name(workload: DeclaredWorkload, server: Json) -> Iterator[Finding]:
-    """Check the node's name, which names its data folder. It is the host's, unless a variable says otherwise."""
+    """Report a RabbitMQ node name that changes when the pod is replaced, which orphans its data directory.
+
+    The name comes from the host name, unless an environment variable sets it.
+    """
     variables = workload.settings(server)
     node_name = variables.get("RABBITMQ_NODENAME") or variables.get("RABBITMQ_NODE_NAME", "")
     pod_fields = {}
@@ -266,19 +272,21 @@ def _detect_changing_name(workload: DeclaredWorkload, server: Json) -> Iterator[
     else:
         return
     if workload.has_lasting_volume(server):
-        text = f"a node is named after its pod's {named_after}: the next pod does not find its messages"
+        text = f"a RabbitMQ node is named after its pod's {named_after}, so a new pod will not find its messages"
         was_read = "status.podIP" in fields_in_name or "metadata.name" in fields_in_name
         yield as_guess(CHANGING_NAME.found(text), unless=was_read)
 
 
 def _detect_no_peer_discovery(workload: DeclaredWorkload, server: Json, config: Mapping[str, str]) -> Iterator[Finding]:
+    """Report several servers whose configuration has nothing that joins them into a cluster."""
     config_is_visible = "listeners.tcp.default" in config
     if config_is_visible and not re.search("cluster_formation|cluster_nodes|join_cluster", workload.text(server)):
-        text = f"nothing joins its {workload.size} servers: unless that was done by hand, each is a broker of its own"
+        text = f"its {workload.size} servers have no peer discovery: unless joined by hand, each is a separate broker"
         yield as_guess(NO_CLUSTER.found(text))
 
 
 def _detect_ordered_start(workload: DeclaredWorkload, server: Json) -> Iterator[Finding]:
+    """Report a StatefulSet whose pods start in order, and so could deadlock after a total outage."""
     if workload.kind != "StatefulSet" or workload.body["spec"].get("podManagementPolicy") == "Parallel":
         return
     probes = [server[kind] for kind in ("startupProbe", "readinessProbe") if kind in server]
@@ -291,7 +299,10 @@ def _detect_ordered_start(workload: DeclaredWorkload, server: Json) -> Iterator[
 def verify_guess(
     guess: Finding, pods_by_node: Mapping[str, str], nodes_seen_by_pod: Mapping[str, Sized]
 ) -> list[Finding]:
-    """Return the guess as a fact if the nodes confirm it, and nothing if they refute it."""
+    """Check a finding that was guessed from the manifests against the running nodes.
+
+    Return it as confirmed if they confirm it, unchanged if they cannot decide it, and nothing if they refute it.
+    """
     if guess.rule is CHANGING_NAME:
         if not pods_by_node:
             raise Unknown("no RabbitMQ server reported the name of its node")

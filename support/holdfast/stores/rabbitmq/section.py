@@ -1,4 +1,4 @@
-"""What a profile says of a RabbitMQ."""
+"""The profile keys for a RabbitMQ server or cluster."""
 
 from __future__ import annotations
 
@@ -8,10 +8,12 @@ from holdfast.plugin.store import ClientTls, Credential, SecretKeyOrEmpty, WaysS
 
 
 class RabbitMqSection(WaysSection):
-    """A RabbitMQ with its management plugin. Messages go to a queue of holdfast's own that is set like the team's."""
+    """A RabbitMQ with its management plugin. holdfast publishes to a test queue that copies your queues' settings."""
 
     recovers_from_outage = True
-    noun, speaks, all_promises = "queue", "tcp", True
+    noun = "queue"
+    speaks = "tcp"
+    all_promises = True
 
     port: int = Field(5672, ge=1, le=65535)
     """the AMQP port of every server"""
@@ -22,13 +24,13 @@ class RabbitMqSection(WaysSection):
     user: str = ""
     """a user with the tag `monitoring` that may configure, write and read `^holdfast\\.`, and write `amq.default`"""
     user_from: SecretKeyOrEmpty = ""
-    """<secret>/<key> of the user name, in the place of `user`"""
+    """<secret>/<key> of the user name, instead of `user`"""
     password: Credential
     """<secret>/<key> of its password, or env:<VARIABLE> of the server's container"""
     vhost: str = Field("/", min_length=1)
     """the virtual host of the queues"""
     queues: list[str] = []
-    """the team's queues, whose settings are judged and copied; empty: all in `vhost` that outlive their clients"""
+    """your queues, whose settings are checked and copied; empty: all in `vhost` but exclusive and auto-delete ones"""
     persistent: bool | None = None
     """whether applications mark their messages as persistent (delivery mode 2); needed for classic queues"""
     tls: ClientTls | None = None
@@ -36,20 +38,22 @@ class RabbitMqSection(WaysSection):
     management_tls: ClientTls | None = None
     """TLS to `management_port`"""
 
-    _are_switches = field_validator("tls", "management_tls", mode="before")(switched)
+    _parse_tls_switches = field_validator("tls", "management_tls", mode="before")(switched)
 
     @model_validator(mode="after")
-    def _can_sign_in(self) -> RabbitMqSection:
+    def _validate_keys(self) -> RabbitMqSection:
+        """Require a user and a Service, and reject empty queue names and a CA for the management API."""
         if bool(self.user) == bool(self.user_from):
-            raise ValueError("name one of user, user_from")
+            raise ValueError("set exactly one of `user` and `user_from`")
         if not self.ways:
-            raise ValueError("name the Service through which applications connect (service)")
+            raise ValueError("set `service` to the Service through which applications connect")
         if not all(self.queues):
             raise ValueError("each entry of queues must be the name of a queue")
         if self.management_tls and self.management_tls.authority:
-            raise ValueError("leave out management_tls.authority: pods are reached by their addresses")
+            raise ValueError("remove `management_tls.authority`: pods are reached by IP, which no certificate names")
         return self
 
     @property
     def way_in(self) -> str:
+        """The name of the first endpoint through which applications connect."""
         return self.ways[0].name

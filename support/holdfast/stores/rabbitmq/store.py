@@ -1,4 +1,4 @@
-"""A RabbitMQ as a store: its findings, and holdfast's own queue from its declaration to its removal."""
+"""The store class for RabbitMQ: its health and findings, and the life cycle of holdfast's test queue."""
 
 from __future__ import annotations
 
@@ -70,28 +70,43 @@ from holdfast.stores.rabbitmq.rules import IN_ORDER
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from holdfast.stores.rabbitmq.servers import PLAIN, Servers, Silent
 
-_PROBE = f"{__package__}.probe"
-_RATE, _BESIDE, _READS = 20.0, 10.0, 5.0  # attempts a second
-_DRAIN_S = 120.0
+_PROBE_MODULE = f"{__package__}.probe"
+_WRITES_PER_S = 20.0
+_MEMBER_WRITES_PER_S = 10.0
+_POLLS_PER_S = 5.0
+_DRAIN_TIMEOUT_S = 120.0
 _FIRST_STATISTICS_S = 10.0  # a node has none for the first 5 seconds in which it serves
 _MIB = 2**20
-_ROOM = 64 * _MIB  # of memory and of disk before an alarm: a kilobyte for each message of the longest scenario
-_OWN = re.compile(rf"{re.escape(PREFIX)}[\w-]+-[0-9a-f]{{6}}")
-_NEEDED_FOR = ("quorum", "mirror-sync")  # the latter check exists only before 4.0
-_USUAL_FOLDERS = ("/var/lib/rabbitmq/mnesia", "/opt/bitnami/rabbitmq/.rabbitmq/mnesia", "/bitnami/rabbitmq/mnesia")
-_LEFT = "queues of holdfast"
-_HANDLING = r"cluster_partition_handling[ ,=]*[{a-z_]*"
+# The memory and disk space that must be left before an alarm: a kilobyte for each message of the longest scenario.
+_HEADROOM_BYTES = 64 * _MIB
+_TEST_QUEUE_NAME = re.compile(rf"{re.escape(PREFIX)}[\w-]+-[0-9a-f]{{6}}")
+_CRITICAL_NODE_CHECKS = ("quorum", "mirror-sync")  # the latter check exists only before 4.0
+_DEFAULT_DATA_FOLDERS = (
+    "/var/lib/rabbitmq/mnesia",
+    "/opt/bitnami/rabbitmq/.rabbitmq/mnesia",
+    "/bitnami/rabbitmq/mnesia",
+)
+_LEFTOVER_KIND = "queues of holdfast"
+_PARTITION_HANDLING_PATTERN = r"cluster_partition_handling[ ,=]*[{a-z_]*"
 
 
-class _Failover(Failover):
+class _QueueFailover(Failover):
+    """A failover of a queue's leader. Publisher confirms do not say which server is the leader."""
+
     def succeeded(self) -> float:
-        """A confirm names no server. But while the fault lasts, only another than the former leader can give one."""
-        found = self.traffic.run.attempts(self.traffic.leading)
-        return min((one.end for one in found if one.ok and one.start > self.in_effect), default=math.inf)
+        """Return when the first message sent after the fault took effect was confirmed, or infinity if none was.
+
+        While the fault lasts, only a new leader can confirm a message.
+        """
+        attempts = self.traffic.run.attempts(self.traffic.leading)
+        return min(
+            (attempt.end for attempt in attempts if attempt.ok and attempt.start > self.in_effect), default=math.inf
+        )
 
     def led_after(self) -> tuple[str, str]:
-        seen = self.store.leadership(Deadline(LOOK_S))
-        return (seen.leader.name, str(seen.term)) if seen.leader else ("a server that does not tell", "none")
+        """Return the name and Raft term of the queue's current leader, for the report."""
+        state = self.store.leadership(Deadline(LOOK_S))
+        return (state.leader.name, str(state.term)) if state.leader else ("an unknown server", "none")
 
 
 class RabbitMq(
@@ -109,84 +124,101 @@ class RabbitMq(
     VerifiesGuesses,
     WritesToMember,
 ):
-    """Each queue has a leader of its own. The team's queues are only ever looked at through the management API."""
+    """A RabbitMQ under test. Each queue has its own leader. Application queues are only inspected, never used."""
 
     entry: RabbitMqSection
-    disk_needed = _ROOM
+    disk_needed = _HEADROOM_BYTES
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
         self._servers = Servers(self, self.entry)
-        self._own: dict[str, Mapping[str, Any]] = {}  # by name: how each of holdfast's queues is declared
-        self._unwritten: Sequence[Finding] = ()  # of the queue that was copied
+        self._test_queues: dict[str, Mapping[str, Any]] = {}  # queue name -> its declaration
+        self._transient_findings: Sequence[Finding] = ()  # about the queue whose settings were copied
 
     @property
     def checkers(self) -> Sequence[Checker]:
+        """The guarantees to verify: every confirmed message is delivered at least once, and in order."""
         return (AtLeastOnce(), InOrder())
 
     def leaderships(self, deadline: Deadline) -> Mapping[str, Leadership]:
-        del deadline  # each question has a short time of its own
-        return members.leaderships(self._servers, [*self._own], self.entry.least)
+        """Return the leader and health of each queue by name, starting with the test queue."""
+        del deadline  # each request has its own short timeout
+        return members.leaderships(self._servers, [*self._test_queues], self.entry.least)
 
     def incident(self, world: World) -> Failover:
-        was = super().incident(world)
-        return _Failover(world, world.traffic, was.leader, was.before, noun=was.noun, partition=was.partition)
+        """Record the queue's leader just before a fault, and return the object that tracks the failover."""
+        generic = super().incident(world)
+        return _QueueFailover(
+            world, world.traffic, generic.leader, generic.before, noun=generic.noun, partition=generic.partition
+        )
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
-        """Any server may have a queue that the profile does not name."""
+        """Return True unless `pods` is empty, because any server may lead a queue that the profile does not list."""
         return bool(pods)
 
     def try_out(self) -> list[str]:
-        """Also signs in by AMQP."""
+        """Log in by AMQP and to the management API, and report leadership problems for `holdfast profile check`."""
         self._servers.amqp(self._servers.answering(), "sign_in", {})
         return super().try_out()
 
     def risks(self, deadline: Deadline) -> list[str]:
+        """Return the queue and volume settings under which losing a server could lose a confirmed message."""
         del deadline
         pod = self._servers.answering()
-        knows_folder = self._tells_its_folder(pod)  # first, because any volume passes if the folder is unknown
+        knows_folder = self._await_data_folder(pod)  # first, because any volume passes if the folder is unknown
         risks = [
-            *(finding for finding in self._of_queues() if finding.rule.stops is Stops.PRIMARY),
+            *(finding for finding in self._queue_findings() if finding.rule.stops is Stops.PRIMARY),
             *self.not_persistent(),
         ]
         if not risks and not knows_folder:
             raise Unknown(
                 Explanation(
-                    f"{pod.name} does not tell where it keeps its data, so that may lie beside its volume",
+                    f"{pod.name} does not report its data directory, so holdfast cannot check that it is on a volume",
                     remedies=["Set `management_agent.disable_metrics_collector = false`, or RABBITMQ_MNESIA_BASE."],
                 )
             )
         return risks
 
     def verify_guess(self, guess: Finding) -> Sequence[Finding]:
+        """Check a finding that was guessed from the manifests against the servers. Return the findings that hold."""
         pods_by_node, nodes_seen_by_pod, _ = self._servers.look()
         return rules.verify_guess(guess, {node: pod.name for node, pod in pods_by_node.items()}, nodes_seen_by_pod)
 
     def other_risks(self) -> Sequence[str]:
-        return [one for one in self._of_queues() if one.rule.stops is Stops.NOTHING]
+        """Return the findings about queues that block no fault."""
+        return [finding for finding in self._queue_findings() if finding.rule.stops is Stops.NOTHING]
 
     def why_down(self) -> Sequence[str]:
-        weakest = min(self._teams(), key=lambda one: one.strength)
-        return [one.of(self.name) for one in rules.detect_too_few_copies(weakest) if self.entry.copies]
+        """Return a finding if the weakest queue of a cluster has too few replicas to work while a server is down."""
+        weakest = min(self._fetch_application_queues(), key=lambda queue: queue.strength)
+        if not self.entry.copies:
+            return []
+        return [finding.of(self.name) for finding in rules.detect_too_few_copies(weakest)]
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
-        return [one.of(self.name) for one in self._unwritten] if any(one.lost for one in verdicts) else ()
+        """Return the settings that keep messages off the disk as the likely causes, if any message was lost."""
+        if not any(verdict.lost for verdict in verdicts):
+            return ()
+        return [finding.of(self.name) for finding in self._transient_findings]
 
     def split_risks(self) -> Sequence[str]:
-        """Only Mnesia, the metadata store before Khepri, can be split. The API does not tell its setting."""
+        """Report a `cluster_partition_handling` that allows split brain, which affects Mnesia but not Khepri."""
         if not self.entry.copies:
             return ()
         pod = self._servers.answering()
-        with contextlib.suppress(AccessDenied):  # before 3.13, which has no Khepri, they are for administrators
+        with contextlib.suppress(AccessDenied):  # versions before 3.13 show flags only to admins, and have no Khepri
             flags = self._servers.get(pod, "feature-flags")[0] or ()
-            if any((one["name"], one["state"]) == ("khepri_db", "enabled") for one in flags):
+            if any((flag["name"], flag["state"]) == ("khepri_db", "enabled") for flag in flags):
                 return ()
-        nodes = self._servers.get(pod, "nodes?columns=config_files")[0]
-        handling = self._partition_handling(pod, {path for one in nodes for path in one.get("config_files", ())})
+        # The management API does not expose the setting, so read it from the files.
+        config_files: set[str] = set()
+        for node in self._servers.get(pod, "nodes?columns=config_files")[0]:
+            config_files.update(node.get("config_files", ()))
+        handling = self._read_partition_handling(pod, config_files)
         return rules.detect_unsafe_partition_handling(pod.name, handling)
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
-        """Return the limit of the virtual host, if it has one."""
+        """Return the virtual host's connection limit and usage, if it has a limit."""
         pod, vhost = self._servers.answering(), self._servers.vhost
         for entry in self._servers.get(pod, f"vhost-limits/{vhost}")[0] or ():
             if (limit := entry["value"].get("max-connections", -1)) >= 0:
@@ -195,37 +227,49 @@ class RabbitMq(
         return []
 
     def room(self) -> Sequence[str]:
-        """Where holdfast's messages could set off an alarm, which blocks every sender of the cluster."""
+        """Report the nodes where test messages could trigger a memory or disk alarm, which blocks all publishers."""
         columns = "name,running,mem_used,mem_limit,disk_free,disk_free_limit"
-        pod, found = self._servers.answering(), list[str]()
-        for node in (one for one in self._servers.get(pod, f"nodes?columns={columns}")[0] if one["running"]):
-            for what, high, low in (("memory", "mem_limit", "mem_used"), ("disk", "disk_free", "disk_free_limit")):
-                if not (isinstance(node.get(high), int) and isinstance(node.get(low), int)):
-                    attach_caveat(f"{node['name']} does not tell how far it is from its {what} alarm.")
+        pod = self._servers.answering()
+        findings: list[str] = []
+        for node in self._servers.get(pod, f"nodes?columns={columns}")[0]:
+            if not node["running"]:
+                continue
+            for resource, high, low in (("memory", "mem_limit", "mem_used"), ("disk", "disk_free", "disk_free_limit")):
+                if isinstance(node.get(high), int) and isinstance(node.get(low), int):
+                    findings += rules.detect_near_alarm(node["name"], resource, node[high] - node[low], _HEADROOM_BYTES)
                 else:
-                    found += rules.detect_near_alarm(node["name"], what, node[high] - node[low], _ROOM)
-        if not found:
+                    attach_caveat(f"{node['name']} does not report how close it is to its {resource} alarm.")
+        if not findings:
             try:
                 self._servers.get(pod, "health/checks/alarms")  # needs no statistics
             except Silent as error:
-                found.append(rules.failed_alarm_check(error))
-        return found
+                findings.append(rules.failed_alarm_check(error))
+        return findings
 
     def data_folders(self, pod: Pod) -> list[str]:
-        """As its statistics tell; without them, as its variables do, or the usual folder that it has a volume for."""
-        own = [node for node, one in self._servers.look()[0].items() if one.uid == pod.uid]
+        """Return a list with the server's data directory, or an empty list if that is unknown.
+
+        Try the node's statistics, then its environment variables, then the default directories that are on a volume.
+        """
+        pods_by_node, _, _ = self._servers.look()
+        node_names = [name for name, node_pod in pods_by_node.items() if node_pod.uid == pod.uid]
         nodes = self._servers.get(pod, "nodes?columns=name,db_dir")[0] or ()
         containers = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]["containers"]
-        server = next((one for one in containers if one["name"] == self.entry.container), containers[0])
-        variables = {one["name"]: one.get("value") for one in server.get("env", [])}
-        mounts = tuple(f"{one['mountPath'].rstrip('/')}/" for one in server.get("volumeMounts", []))
-        folders = [one.get("db_dir") for one in nodes if one["name"] in own]
-        folders += [variables.get(f"RABBITMQ_MNESIA_{which}") for which in ("DIR", "BASE")]
-        folders += [one for one in _USUAL_FOLDERS if f"{one}/".startswith(mounts)]
-        return [one for one in folders if one][:1]
+        server = next(
+            (container for container in containers if container["name"] == self.entry.container), containers[0]
+        )
+        variables = {variable["name"]: variable.get("value") for variable in server.get("env", [])}
+        mounts = tuple(f"{mount['mountPath'].rstrip('/')}/" for mount in server.get("volumeMounts", []))
+        folders = [node.get("db_dir") for node in nodes if node["name"] in node_names]
+        folders += [variables.get(f"RABBITMQ_MNESIA_{suffix}") for suffix in ("DIR", "BASE")]
+        folders += [folder for folder in _DEFAULT_DATA_FOLDERS if f"{folder}/".startswith(mounts)]
+        return [folder for folder in folders if folder][:1]
 
     def demand_restartable(self) -> None:
-        """Raise Skipped where `allow.data_loss` would let an outage pass although its pods could not start again."""
+        """Raise Skipped if pods that start in order could deadlock after a total outage.
+
+        This is needed only with `allow.data_loss`, which would otherwise let the outage go ahead.
+        """
         if self.entry.recovered_by or not self.system.profile.allow.data_loss:
             return
         if all(body["spec"].get("podManagementPolicy") == "Parallel" for body in self.system.parts.objects(self.name)):
@@ -235,13 +279,19 @@ class RabbitMq(
                 raise Skipped(f"{finding.text}; set `podManagementPolicy: Parallel`, or `recovered_by` in the profile")
 
     def demand_evictable(self, pods: Sequence[Pod]) -> None:
-        """The operator's preStop hook waits for a week while a replicated queue needs the server."""
+        """Raise Refusal if an evicted pod could get stuck in its preStop hook.
+
+        The operator's hook waits for up to a week while a replicated queue needs the server.
+        """
         for pod in pods:
             spec = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]
-            waits = any("preStop" in one.get("lifecycle", {}) for one in spec["containers"])
-            if waits and (grace := spec.get("terminationGracePeriodSeconds", 0)) > LONGEST_S:
+            has_pre_stop = any("preStop" in container.get("lifecycle", {}) for container in spec["containers"])
+            grace = spec.get("terminationGracePeriodSeconds", 0)
+            if has_pre_stop and grace > LONGEST_S:
                 try:
-                    self._servers.get(pod, *(f"health/checks/node-is-{one}-critical" for one in _NEEDED_FOR))
+                    self._servers.get(
+                        pod, *(f"health/checks/node-is-{check}-critical" for check in _CRITICAL_NODE_CHECKS)
+                    )
                 except Silent as error:
                     raise unsafe_target(
                         f"{pod.name} was not evicted: it could stay in its preStop hook for {grace / 3600:.1f} hours, "
@@ -250,45 +300,63 @@ class RabbitMq(
                     ) from error
 
     def write(self) -> Traffic:
-        """Send to a new queue that copies the team's weakest one and is led by the same server."""
+        """Declare a test queue with the settings and leader of the weakest application queue, and start publishing."""
         if shortages := self.room():  # `allow.data_loss` does not cover an alarm
             # A subclass may report plain texts.
             summary = "; ".join(shortage.text if isinstance(shortage, Finding) else shortage for shortage in shortages)
-            raise unsafe_target(f"{the(self.name, 'The')} has too little room: {summary}.", rules.NEAR_ALARM.fix)
-        ledger, like = new_ledger(self.system), min(self._teams(), key=lambda queue: queue.strength)
-        self._declare(PREFIX + ledger, like)
+            problem = f"{the(self.name, 'The')} has too little free memory or disk space: {summary}."
+            raise unsafe_target(problem, rules.NEAR_ALARM.fix)
+        ledger = new_ledger(self.system)
+        template = min(self._fetch_application_queues(), key=lambda queue: queue.strength)
+        self._declare_test_queue(PREFIX + ledger, template)
 
-        def sender(way: Way, name: str, rate: float) -> StoreProbe:
-            return self._probe(name, rate, ledger, host=f"{way.name}.{self.system.namespace}", port=way.port)
+        def publisher_spec(endpoint: Way, name: str, rate: float) -> StoreProbe:
+            return self._probe_spec(
+                name, rate, ledger, host=f"{endpoint.name}.{self.system.namespace}", port=endpoint.port
+            )
 
-        writers = WayWriters.start(self, self.entry.ways, sender, ledger=ledger, leading=DIRECT, rate=_RATE)
+        writers = WayWriters.start(
+            self, self.entry.ways, publisher_spec, ledger=ledger, leading=DIRECT, rate=_WRITES_PER_S
+        )
         writers.specification = replace(writers.specification, max_rate=MOST_PER_S)
         return writers
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
-        probe = self._probe(MINORITY, self.system.capped(_BESIDE), traffic.ledger, host=pod.ip, keeps=True)
+        """Start a publisher that stays connected to this server, and return its probe's name."""
+        probe = self._probe_spec(
+            MINORITY, self.system.capped(_MEMBER_WRITES_PER_S), traffic.ledger, host=pod.ip, keeps=True
+        )
         return start_member_writer(self, traffic, pod, probe)
 
     def read_beside(self, traffic: Traffic) -> str:
-        way = self.entry.ways[0]
-        host = f"{way.name}.{self.system.namespace}"
+        """Start a consumer of the test queue, and return its probe's name."""
+        endpoint = self.entry.ways[0]
+        host = f"{endpoint.name}.{self.system.namespace}"
         return start_consumer(
-            self, traffic, self._probe("reader", _READS, traffic.ledger, host=host, port=way.port, consumes=True)
+            self,
+            traffic,
+            self._probe_spec("reader", _POLLS_PER_S, traffic.ledger, host=host, port=endpoint.port, consumes=True),
         )
 
     def read_places(self, traffic: Traffic) -> Sequence[ReadPlace]:
+        """Return the test queue as the only source from which the messages are read back. Reading empties it."""
         return [ReadPlace("the queue", lambda: self._drain(traffic.ledger), drains=True)]
 
     def remove_own_data(self) -> str:
-        """Those that have the name and the arguments that holdfast gives its queues."""
+        """Delete the test queues that earlier runs left behind. Return a description of them, or "" if none."""
         pod = self._servers.answering()
-        left = [one.name for one in self._servers.queues(pod, ()) if _OWN.fullmatch(one.name) and _is_own(one)]
-        for name in left:
+        leftovers = [
+            queue.name
+            for queue in self._servers.queues(pod, ())
+            if _TEST_QUEUE_NAME.fullmatch(queue.name) and _has_ownership_mark(queue)
+        ]
+        for name in leftovers:
             self._servers.amqp(pod, "delete", {"queue": name})
-        self.system.left_data.swept(_LEFT, 0.0)
-        return f"the queues {', '.join(left)}" if left else ""
+        self.system.left_data.swept(_LEFTOVER_KIND, 0.0)
+        return f"the queues {', '.join(leftovers)}" if leftovers else ""
 
-    def _tells_its_folder(self, pod: Pod) -> bool:
+    def _await_data_folder(self, pod: Pod) -> bool:
+        """Wait briefly until the server's data directory is known, and return whether it is."""
         known: Any = without_complaints("a data folder", lambda folders: [] if folders else ["none"])
         try:
             eventually(lambda _: self.data_folders(pod), known, _FIRST_STATISTICS_S, f"{pod.name} has no statistics")
@@ -296,74 +364,103 @@ class RabbitMq(
             return False
         return True
 
-    def _teams(self) -> list[Queue]:
-        """With their statistics, which tell of transient messages. Raises Unknown when none is there."""
-        pod = self._servers.answering()
-        counted = {one.name: one.told for one in self._servers.teams(pod, "")[0]}
-        if not (found := self._servers.teams(pod)[0]):
-            raise Unknown(f"the queues of {the(self.name)} are gone")
-        policies = self._servers.policies(pod)  # before 4.0, only statistics have a queue's own
-        derived = {one.name: {POLICY: policy_of(one.name, one.type, *policies)} for one in found}
-        return [Queue({**counted.get(one.name, {}), **derived[one.name], **one.told}) for one in found]
+    def _fetch_application_queues(self) -> list[Queue]:
+        """Return the application queues with their policies and statistics. Raise Unknown if they are all gone.
 
-    def _of_queues(self) -> list[Finding]:
-        """Of the team's, and of any other whose messages a fault of the servers would cost."""
-        servers, teams, persistent = self._servers, self._teams(), self.entry.persistent is not False
+        The statistics reveal transient messages.
+        """
+        pod = self._servers.answering()
+        with_statistics, _ = self._servers.teams(pod, "")
+        statistics = {queue.name: queue.told for queue in with_statistics}
+        queues, _ = self._servers.teams(pod)
+        if not queues:
+            raise Unknown(f"the queues of {the(self.name)} are gone")
+        policies = self._servers.policies(pod)  # before 4.0, a queue's effective policy is only in its statistics
+        merged: list[Queue] = []
+        for queue in queues:
+            policy = policy_of(queue.name, queue.type, *policies)
+            merged.append(Queue({**statistics.get(queue.name, {}), POLICY: policy, **queue.told}))
+        return merged
+
+    def _queue_findings(self) -> list[Finding]:
+        """Return the findings of the application queues, and of any other queue that would lose messages in
+        a fault.
+        """
+        servers = self._servers
+        queues = self._fetch_application_queues()
+        persistent = self.entry.persistent is not False
         pod = servers.answering()
-        exchanges = {one["name"] for one in servers.get(pod, f"exchanges/{servers.vhost}?columns=name&{PLAIN}")[0]}
-        others, unseen = servers.others(pod, {one.name for one in teams})
+        exchanges = {
+            exchange["name"] for exchange in servers.get(pod, f"exchanges/{servers.vhost}?columns=name&{PLAIN}")[0]
+        }
+        other_queues, hidden_count = servers.others(pod, {queue.name for queue in queues})
         findings: list[Finding] = []
         if self.entry.copies:
-            for queue in teams:
+            for queue in queues:
                 findings += rules.detect_too_few_copies(queue)
-        for queue in teams:
+        for queue in queues:
             findings += rules.detect_transient(queue, persistent=persistent)
             findings += rules.detect_dropped_messages(queue, exchanges)
-        for queue in others:
+        for queue in other_queues:
             findings += rules.detect_transient_elsewhere(queue)
-        findings += rules.detect_hidden_queues(unseen)
-        if not any(finding.rule.stops is Stops.PRIMARY for finding in findings):  # else it is red whatever the answer
-            for queue in teams:
+        findings += rules.detect_hidden_queues(hidden_count)
+        # Require `persistent` in the profile only if the check does not fail anyway.
+        if not any(finding.rule.stops is Stops.PRIMARY for finding in findings):
+            for queue in queues:
                 self._is_persistent(queue)
         return findings
 
     def _is_persistent(self, queue: Queue) -> bool:
-        """Return whether its messages are persistent. Raise Unknown if that matters and the profile does not say."""
+        """Return whether a queue's messages are persistent. Raise Unknown if that matters and the profile omits it."""
         if queue.holds_transient:
             return False
         if self.entry.persistent is None and queue.type == "classic" and queue.told["durable"]:
             raise Unknown(
                 Explanation(
                     f"{queue.name} is a classic queue, which writes only persistent messages to disk",
-                    remedies=["Say in the profile whether applications send them so (persistent: true or false)."],
+                    remedies=["Set `persistent: true` or `false` in the profile, to match how applications publish."],
                 )
             )
         return self.entry.persistent is not False
 
-    def _declare(self, name: str, like: Queue) -> None:
-        servers, persistent = self._servers, self._is_persistent(like)
-        pod = servers.look()[0].get(like.leader) or servers.answering()
-        policy = policy_of(name, like.type, *servers.policies(pod))  # federation would begin with the declaration
-        unlike = like.type == "classic" and like.policy.get("ha-mode") != policy.get("ha-mode")
-        self._refuse([*unfit(policy), *(["another ha-mode than the team's"] if unlike else [])])
-        how = {"queue": name, "durable": like.told["durable"], "arguments": like.arguments_of_copy(name)}
-        remedy = f"`holdfast uninstall` removes them, and so does the server after {LIFE_S // 60} minutes without use."
-        left = Leftover(f'the store "{self.name}"', _LEFT, name, remedy)
-        servers.amqp(pod, "sign_in", {})
-        self.system.left_data.removed_by("remove holdfast's queue", lambda: self._remove(name), left)
-        self._own[name], self._unwritten = (
-            {**how, "persistent": persistent},
-            [*rules.detect_transient(like, persistent=persistent)],
-        )
-        try:
-            servers.amqp(pod, "declare", how)
-        except AccessDenied:
-            del self._own[name]
-            raise
-        for made in servers.queues(pod, [name]):
-            self._refuse(unfit(made.policy))
+    def _declare_test_queue(self, name: str, template: Queue) -> None:
+        """Declare a test queue with the settings of `template`, on its leader, and register its removal.
 
-    def _refuse(self, settings: Sequence[str]) -> None:
+        Raise Unknown if a policy would distort the test.
+        """
+        servers = self._servers
+        persistent = self._is_persistent(template)
+        pods_by_node, _, _ = servers.look()
+        pod = pods_by_node.get(template.leader) or servers.answering()
+        # Check the policy first, because federation would start as soon as the queue is declared.
+        policy = policy_of(name, template.type, *servers.policies(pod))
+        unsuitable = unfit(policy)
+        if template.type == "classic" and template.policy.get("ha-mode") != policy.get("ha-mode"):
+            unsuitable.append("a different ha-mode than your queues")
+        self._reject_policy_settings(unsuitable)
+        declaration = {
+            "queue": name,
+            "durable": template.told["durable"],
+            "arguments": template.arguments_of_copy(name),
+        }
+        remedy = f"`holdfast uninstall` removes them, and so does the server after {LIFE_S // 60} minutes without use."
+        leftover = Leftover(f'the store "{self.name}"', _LEFTOVER_KIND, name, remedy)
+        servers.amqp(pod, "sign_in", {})
+        self.system.left_data.removed_by("remove holdfast's queue", lambda: self._delete_test_queue(name), leftover)
+        self._test_queues[name] = {**declaration, "persistent": persistent}
+        self._transient_findings = list(rules.detect_transient(template, persistent=persistent))
+        try:
+            servers.amqp(pod, "declare", declaration)
+        except AccessDenied:
+            del self._test_queues[name]
+            raise
+        for declared in servers.queues(pod, [name]):
+            self._reject_policy_settings(unfit(declared.policy))
+
+    def _reject_policy_settings(self, settings: Sequence[str]) -> None:
+        """Raise Unknown if `settings` is not empty. They are policy settings that are unsuitable for the
+        test queue.
+        """
         if settings:
             raise Unknown(
                 Explanation(
@@ -376,36 +473,53 @@ class RabbitMq(
                 )
             )
 
-    def _remove(self, name: str) -> None:
-        if name in self._own:
+    def _delete_test_queue(self, name: str) -> None:
+        if name in self._test_queues:
             self._servers.amqp(self._servers.answering(), "delete", {"queue": name})
-            del self._own[name]
+            del self._test_queues[name]
 
-    def _probe(self, name: str, rate: float, ledger: str, **settings: object) -> StoreProbe:
-        return StoreProbe(_PROBE, name, rate, ledger, {**self._servers.login, **self._own[PREFIX + ledger], **settings})
+    def _probe_spec(self, name: str, rate: float, ledger: str, **settings: object) -> StoreProbe:
+        """Return the specification of a publisher or consumer of the test queue, for the observer to run."""
+        return StoreProbe(
+            _PROBE_MODULE, name, rate, ledger, {**self._servers.login, **self._test_queues[PREFIX + ledger], **settings}
+        )
 
     def _drain(self, ledger: str) -> Iterator[StoredRow]:
-        """What was handed to the reader before has no place in the order: a server may put it back anywhere."""
-        drained = self._servers.amqp(self._servers.answering(), "drain", self._own[PREFIX + ledger], _DRAIN_S)
-        for at, (text, again) in enumerate(drained["messages"]):
-            client, seq = (note.client, note.seq) if (note := read_note(text)) else ("unreadable", at)
-            yield replace(row_of_note(ledger, client, seq, text), partition=f"again {at}" if again else "")
+        """Consume and yield all messages that remain in the test queue.
 
-    def _partition_handling(self, pod: Pod, files: Collection[str]) -> str:
-        """From its configuration files, of which nothing else leaves the pod. Empty where they cannot be read."""
+        A server may requeue a redelivered message anywhere, so each gets its own partition, which exempts it from the
+        order check.
+        """
+        drained = self._servers.amqp(
+            self._servers.answering(), "drain", self._test_queues[PREFIX + ledger], _DRAIN_TIMEOUT_S
+        )
+        for index, (text, redelivered) in enumerate(drained["messages"]):
+            note = read_note(text)
+            client, seq = (note.client, note.seq) if note else ("unreadable", index)
+            yield replace(row_of_note(ledger, client, seq, text), partition=f"again {index}" if redelivered else "")
+
+    def _read_partition_handling(self, pod: Pod, files: Collection[str]) -> str:
+        """Return `cluster_partition_handling` from a pod's configuration files, or "" if they cannot be read.
+
+        grep runs in the pod, so nothing else in those files leaves it.
+        """
         if not files or self.system.profile.lacks.exec:
             return ""
-        in_turn = sorted(files, key=lambda path: (path.endswith(".config"), "conf.d" in path, path))  # the last counts
-        command = ["grep", "-ho", f"^[^#%]*{_HANDLING}", *in_turn]
+        # Later files override earlier ones.
+        ordered_files = sorted(files, key=lambda path: (path.endswith(".config"), "conf.d" in path, path))
+        command = ["grep", "-ho", f"^[^#%]*{_PARTITION_HANDLING_PATTERN}", *ordered_files]
         try:
-            told = self.system.cluster.exec(
+            result = self.system.cluster.exec(
                 self.system.namespace, pod.name, command, container=self.entry.container or None
             )
         except ApiError:
             return ""
-        values = re.findall(r"cluster_partition_handling[ ,={]+(\w+)", told.stdout)
-        return values[-1] if values else "ignore" if told.code == 1 else ""
+        values = re.findall(r"cluster_partition_handling[ ,={]+(\w+)", result.stdout)
+        if values:
+            return str(values[-1])
+        return "ignore" if result.code == 1 else ""  # if grep found no match, RabbitMQ's default applies
 
 
-def _is_own(queue: Queue) -> bool:
+def _has_ownership_mark(queue: Queue) -> bool:
+    """Return whether a queue has the dead-letter routing key that holdfast gives its test queues."""
     return bool(queue.told["arguments"].get("x-dead-letter-routing-key") == f"{queue.name}.nowhere")

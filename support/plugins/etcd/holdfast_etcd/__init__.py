@@ -1,1 +1,1 @@
-"""etcd as a store for holdfast, through its JSON gateway over plain HTTP."""
+"""A holdfast plugin that tests etcd through its JSON gateway. Copy it to add a store, and start reading at kind.py."""

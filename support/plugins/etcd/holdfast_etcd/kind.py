@@ -1,4 +1,4 @@
-"""What the entry point names: etcd as a kind of store, and how `holdfast discover` recognises it."""
+"""The plugin's entry point: registers etcd with holdfast, and lets `holdfast discover` find it."""
 
 from __future__ import annotations
 
@@ -9,24 +9,32 @@ from holdfast.plugin.discovery import DeclaredWorkload, Found, Json, Namespace, 
 from holdfast.plugin.store import Kind
 from holdfast_etcd.store import Etcd, EtcdSection
 
-_PORT = 2379
+_CLIENT_PORT = 2379
+_IMAGE_NAME = re.compile(r"^etcd ")
+# The promise that is at risk without a second replica, a readiness probe, a PodDisruptionBudget, anti-affinity
+# or a persistent volume.
 _AT_RISK = PromisesAtRisk(spare="DB-103", readiness="DB-102", budget="DB-102", machines="DB-103", volume="DB-104")
 
 
-def _server_of(one: DeclaredWorkload) -> Json | None:
-    return one.server(_PORT, re.compile(r"^etcd "))
+def _find_etcd_container(workload: DeclaredWorkload) -> Json | None:
+    """Return the spec of the workload's container that runs etcd, or None if it has none."""
+    return workload.server(_CLIENT_PORT, _IMAGE_NAME)
 
 
-def _discover(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    for one, server in ((one, server) for one in workloads if (server := _server_of(one))):
-        headless = [body["metadata"]["name"] for body in one.services if body["spec"].get("clusterIP") == "None"]
-        if headless:
-            entry = {**one.entry(server, _PORT), "service": headless[0]}
-            yield Found("etcd", one.name, f"an etcd of {one.size} members", entry, list(one.risks(server, _AT_RISK)))
+def _discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+    """Yield each etcd cluster among the workloads, with a proposed profile entry and the risks in its manifests."""
+    for workload in workloads:
+        container = _find_etcd_container(workload)
+        if not container:
+            continue
+        headless_services = [service for service in workload.services if service["spec"].get("clusterIP") == "None"]
+        if headless_services:
+            entry = {**workload.entry(container, _CLIENT_PORT), "service": headless_services[0]["metadata"]["name"]}
+            risks = list(workload.risks(container, _AT_RISK))
+            yield Found("etcd", workload.name, f"an etcd cluster of {workload.size} members", entry, risks)
         else:
-            yield Found(
-                "", one.name, "an etcd without a headless Service, by which holdfast would find its members", {}
-            )
+            description = "an etcd cluster without a headless Service, which holdfast needs to find its members"
+            yield Found("", workload.name, description, {})  # without a section, it is left out of the profile
 
 
-KIND = Kind("etcd", EtcdSection, Etcd, runs=_server_of, discover=_discover)
+KIND = Kind("etcd", EtcdSection, Etcd, runs=_find_etcd_container, discover=_discover)

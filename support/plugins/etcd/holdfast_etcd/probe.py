@@ -13,60 +13,79 @@ from typing import Any
 
 from holdfast.plugin.probe import LedgerProbe, Reply, Result, exchange
 
-_FIND_S, _PUT_S = 1.0, 2.0  # seconds to find the leader, and for it to confirm
-_FRESH_S = 0.5  # seconds for which the leader is remembered: half of etcd's default election timeout
+_FIND_LEADER_TIMEOUT_S = 1.0
+_PUT_TIMEOUT_S = 2.0
+_LEADER_CACHE_S = 0.5  # half of etcd's default election timeout
 
 
 class EtcdProbe(LedgerProbe):
-    """Puts one key through `member`, or else through the one that calls itself the leader."""
+    """Writes one key per attempt to the current leader, or to a fixed member if the spec has its IP as `member`."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, _FIND_S + _PUT_S)
-        self._host, self._port, self._prefix, self._lease = spec["host"], spec["port"], spec["prefix"], spec["lease"]
-        self._member: str = spec.get("member", "")
-        self._found, self._fresh_until = ("", 0), -math.inf
+        super().__init__(spec, _FIND_LEADER_TIMEOUT_S + _PUT_TIMEOUT_S)
+        self._host = spec["host"]
+        self._port = spec["port"]
+        self._key_prefix = spec["prefix"]
+        self._lease_id = spec["lease"]
+        self._fixed_member_ip: str = spec.get("member", "")
+        self._cached_leader = ("", 0)
+        self._cache_expires_at = -math.inf
 
     async def attempt(self, seq: int) -> Result:
-        """ok: confirmed. fail: nothing was sent. info: etcd may apply a request that it has not confirmed."""
-        try:
-            async with asyncio.timeout(_FIND_S):
-                leader, term = (self._member, 0) if self._member else await self._leader()
-        except (OSError, LookupError) as error:  # TimeoutError is an OSError
-            return Result("fail", str(error) or "no member answers as the leader")
-        texts = (f"{self._prefix}{self.name}/{seq}", str(self.note(seq)))
-        key, value = (base64.b64encode(text.encode()).decode() for text in texts)
-        reply = await self._post(leader, "kv/put", {"key": key, "value": value, "lease": self._lease}, _PUT_S)
-        if reply.status != 200:
-            self._fresh_until = -math.inf
-            return Result("info" if reply.sent else "fail", reply.error or reply.body.decode(errors="replace"))
-        if int(reply.json()["header"]["raft_term"]) != term:  # it may have passed the request on to another member
-            return Result("ok")
-        return Result("ok", answered_by=leader, timeline=f"{term:08X}")
+        """Write the key with sequence number `seq`, without retrying.
 
-    async def _leader(self) -> tuple[str, int]:
-        """Its address and term. All members are asked at once: a frozen one must not hold up the attempt."""
-        if (now := time.monotonic()) < self._fresh_until:
-            return self._found
-        loop = asyncio.get_running_loop()
-        found = await loop.getaddrinfo(self._host, self._port, family=socket.AF_INET, type=socket.SOCK_STREAM)
-        asked = [asyncio.create_task(self._status(str(address[0]))) for *_, address in found]
+        The outcome is "ok" if etcd confirmed the write, and "fail" if nothing was sent. Otherwise it is "info", which
+        means unknown: etcd may apply a request that it has not confirmed.
+        """
         try:
-            for answer in asyncio.as_completed(asked):
-                ip, status = await answer
+            async with asyncio.timeout(_FIND_LEADER_TIMEOUT_S):
+                ip, term = (self._fixed_member_ip, 0) if self._fixed_member_ip else await self._find_leader()
+        except (OSError, LookupError) as error:  # TimeoutError is an OSError
+            return Result("fail", str(error) or "timed out while looking for the leader")
+
+        key = _to_base64(f"{self._key_prefix}{self.name}/{seq}")
+        value = _to_base64(str(self.note(seq)))
+        reply = await self._post(ip, "kv/put", {"key": key, "value": value, "lease": self._lease_id}, _PUT_TIMEOUT_S)
+        if reply.status != 200:
+            self._cache_expires_at = -math.inf
+            return Result("info" if reply.sent else "fail", reply.error or reply.body.decode(errors="replace"))
+        if int(reply.json()["header"]["raft_term"]) != term:
+            return Result("ok")  # the member may have forwarded the request, so it is not known who confirmed it
+        return Result("ok", answered_by=ip, timeline=f"{term:08X}")
+
+    async def _find_leader(self) -> tuple[str, int]:
+        """Return the leader's IP address and Raft term. Raise LookupError if there is no leader."""
+        now = time.monotonic()
+        if now < self._cache_expires_at:
+            return self._cached_leader
+        loop = asyncio.get_running_loop()
+        addresses = await loop.getaddrinfo(self._host, self._port, family=socket.AF_INET, type=socket.SOCK_STREAM)
+        # Query all members at once, so that a frozen one cannot delay the attempt.
+        tasks = [asyncio.create_task(self._fetch_status(str(address[0]))) for *_, address in addresses]
+        try:
+            for completed in asyncio.as_completed(tasks):
+                ip, status = await completed
                 if status and status.get("leader") == status["header"]["member_id"]:
-                    self._found, self._fresh_until = (ip, int(status["raftTerm"])), now + _FRESH_S
-                    return self._found
+                    self._cached_leader = (ip, int(status["raftTerm"]))
+                    self._cache_expires_at = now + _LEADER_CACHE_S
+                    return self._cached_leader
         finally:
-            for task in asked:
+            for task in tasks:
                 task.cancel()
         raise LookupError("no member is the leader")
 
-    async def _status(self, ip: str) -> tuple[str, Any]:
-        reply = await self._post(ip, "maintenance/status", {}, _FIND_S)
+    async def _fetch_status(self, ip: str) -> tuple[str, Any]:
+        """Return `ip` together with that member's status, which is None if the request failed."""
+        reply = await self._post(ip, "maintenance/status", {}, _FIND_LEADER_TIMEOUT_S)
         return ip, reply.json() if reply.status == 200 else None
 
-    async def _post(self, ip: str, path: str, body: object, within: float) -> Reply:
-        return await exchange(f"http://{ip}:{self._port}/v3/{path}", "POST", {}, json.dumps(body).encode(), within)
+    async def _post(self, ip: str, path: str, body: object, timeout_s: float) -> Reply:
+        """Send a request to a member's JSON gateway. A network error is returned in the reply, and not raised."""
+        return await exchange(f"http://{ip}:{self._port}/v3/{path}", "POST", {}, json.dumps(body).encode(), timeout_s)
 
 
-PROBE = EtcdProbe
+def _to_base64(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+PROBE = EtcdProbe  # the observer looks for this name

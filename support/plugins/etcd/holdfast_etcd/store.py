@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from pydantic import Field
@@ -37,16 +38,16 @@ from holdfast.plugin.store import (
     start_member_writer,
 )
 
-_ASK_S = 3.0  # seconds; a healthy member answers in milliseconds
-_RATE = 20.0  # writes per second
-_LEASE_S = 3600  # the keys of a run that was killed expire by themselves
-_BEHIND = 1000  # Raft entries that a follower may lag while writes go on
-_PLAIN = "holdfast-etcd needs a client port with plain HTTP and without authentication."
-_REFUSALS = ("user name is empty", "permission denied", "HTTPS server")
+_REQUEST_TIMEOUT_S = 3.0  # a healthy member responds in milliseconds
+_WRITES_PER_S = 20.0
+_LEASE_TTL_S = 3600  # so that the keys of a killed run expire by themselves
+_MAX_LAG_ENTRIES = 1000  # Raft entries that a follower may lag while writes go on
+_PLAIN_HTTP_REMEDY = "holdfast-etcd needs a client port with plain HTTP and without authentication."
+_ACCESS_ERRORS = ("user name is empty", "permission denied", "HTTPS server")
 
 
 class EtcdSection(StoreSection):
-    """An etcd cluster."""
+    """An etcd cluster's entry in a profile."""
 
     by_pod = True
     recovers_from_outage = True
@@ -56,128 +57,151 @@ class EtcdSection(StoreSection):
     service: Name
     """the headless Service, whose name resolves to every member"""
     health: str = "/health"
-    """the page that a member answers with 200 when it serves"""
+    """the HTTP path at which a healthy member returns 200"""
     all_faults: bool = False
-    """whether a member is also cut off and drained, as far as `allow` consents, or crashed where it is alone"""
+    """whether to also test network partitions and node drains, if `allow` permits, and crashes of a sole member"""
 
     @property
     def all_promises(self) -> bool:  # type: ignore[override]
-        """A key, since profiles from before those promises must not gain their faults. A new kind sets it to True."""
+        """Whether all general database scenarios apply. In a new plugin, just write `all_promises = True`.
+
+        Here it is an opt-in, so that profiles that predate some of those scenarios do not gain new faults.
+        """
         return self.all_faults
 
     @property
     def switchover(self) -> bool:
-        """Leadership can be transferred to any other member."""
+        """Whether a planned change of leader can be tested, which needs a second member."""
         return self.least > 1
 
 
 class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
-    """An etcd cluster: the required `leadership`, `risks` and `write`, then one method for each listed ability."""
+    """An etcd cluster under test.
+
+    Every store implements `leadership`, `risks` and `write`. Each protocol after `Store` adds one method: `stored`,
+    `switchover` and `write_beside`.
+    """
 
     entry: EtcdSection
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        self._access = Access(self, self.entry.port, "port", _PLAIN)
-        self._settings: dict[str, Any] = {}  # of the scenario's writers
+        self._access = Access(self, self.entry.port, "port", _PLAIN_HTTP_REMEDY)
+        self._probe_settings: dict[str, Any] = {}  # set by `write`
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Check that every member names the same leader in the same term, and that none is far behind it."""
+        """Query every member, and return the leader along with any disagreement, and any missing or lagging
+        members.
+        """
         del deadline  # each request has its own short timeout
         pods = [pod for pod in self.pods() if not pod.leaving]
         statuses: dict[str, Any] = {}
         errors: dict[str, str] = {}
         for pod in pods:
             try:
-                statuses[pod.name] = self._ask(pod, "maintenance/status")
+                statuses[pod.name] = self._post(pod, "maintenance/status")
             except Silent as error:
                 errors[pod.name] = str(error)
-        self._access.judge(pods, errors)
+        self._access.judge(pods, errors)  # raises AccessDenied if the members are up, but holdfast is blocked
 
-        votes = _votes(statuses)
+        votes = _votes_by_pod(statuses)
         descriptions = [f"{name} follows {vote.leader} in term {vote.term}" for name, vote in votes.items()]
         summary = "; ".join([*descriptions, *errors.values()])
-        replicas = len(pods) - 1
+        follower_count = len(pods) - 1
         leader = next((pod for pod in pods if pod.name in votes and votes[pod.name].leader == pod.name), None)
         if leader is None or len(set(votes.values())) > 1:
-            return Leadership(summary, [f"the members agree on no leader: {summary}"], replicas, [])
+            return Leadership(summary, [f"the members do not agree on a leader: {summary}"], follower_count, [])
 
-        gaps = [*errors.values(), *_unhealthy_members(statuses, leader.name)]
+        member_problems = [*errors.values(), *_describe_unhealthy_members(statuses, leader.name)]
         if len(pods) < self.entry.least:
-            gaps.append(f"{len(pods)} members instead of {self.entry.least}")
-        return Leadership(summary, [], replicas, gaps, leader, votes[leader.name].term)
+            member_problems.append(f"{len(pods)} members instead of {self.entry.least}")
+        return Leadership(summary, [], follower_count, member_problems, leader, votes[leader.name].term)
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """A write is confirmed when most members have it on disk, unless fsync is off or that disk does not last."""
+        """Return the settings that could lose a confirmed write: fsync is off, or the data is not on a volume."""
         del deadline
-        off = [pod.name for pod in self.ready_pods() if self._flag(pod, "unsafe-no-fsync") not in (None, "false")]
-        return [*(f"{name} runs with --unsafe-no-fsync" for name in off), *self.not_persistent()]
+        risks = []
+        for pod in self.ready_pods():
+            if self._read_flag(pod, "unsafe-no-fsync") not in (None, "false"):
+                risks.append(f"{pod.name} runs with --unsafe-no-fsync")
+        return [*risks, *self.not_persistent()]
 
     def write(self) -> Traffic:
-        """Write keys below a prefix of their own, all under one lease, so that revoking it removes them."""
+        """Start writing test keys under a unique prefix. They share one lease, so revoking it removes them all."""
         ledger = new_ledger(self.system)
-        lease = self._ask(self.leading_pod(), "lease/grant", TTL=_LEASE_S)["ID"]
-        self.system.clean_up("remove the keys of the writers", lambda: self._revoke(lease))
+        lease = self._post(self.leading_pod(), "lease/grant", TTL=_LEASE_TTL_S)["ID"]
+        self.system.clean_up("remove the test keys", lambda: self._revoke_lease(lease))
         host = f"{self.entry.service}.{self.system.namespace}"
-        self._settings = {"host": host, "port": self.entry.port, "prefix": _prefix(ledger), "lease": lease}
-        probe = StoreProbe(f"{__package__}.probe", DIRECT, _RATE, ledger, self._settings)
+        self._probe_settings = {"host": host, "port": self.entry.port, "prefix": _key_prefix(ledger), "lease": lease}
+        probe = StoreProbe(f"{__package__}.probe", DIRECT, _WRITES_PER_S, ledger, self._probe_settings)
         run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
         return Writers(run, ledger, DIRECT, members=self)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        """A linearizable read: the member first catches up with the leader, then answers from its own data."""
-        prefix = _prefix(traffic.ledger)
-        pairs = self._ask(pod, "kv/range", key=_encoded(prefix), range_end=_encoded(f"{prefix}~")).get("kvs", [])
-        for pair in pairs:
-            writer, _, seq = _decoded(pair["key"]).removeprefix(prefix).partition("/")
-            yield row_of_note(traffic.ledger, writer, int(seq), _decoded(pair.get("value", "")))
+        """Read the scenario's test keys back from one member.
+
+        The read is linearizable: the member first catches up with the leader, and then responds from its own data.
+        """
+        prefix = _key_prefix(traffic.ledger)
+        response = self._post(pod, "kv/range", key=_to_base64(prefix), range_end=_to_base64(f"{prefix}~"))
+        for pair in response.get("kvs", []):
+            writer, _, seq = _from_base64(pair["key"]).removeprefix(prefix).partition("/")
+            yield row_of_note(traffic.ledger, writer, int(seq), _from_base64(pair.get("value", "")))
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
-        """Start a writer that stays with this member, whoever leads."""
-        settings = {**self._settings, "member": pod.ip}
-        rate = self.system.capped(_RATE / 2)
+        """Start a writer that uses only this member, even if the leader changes. Return its probe's name."""
+        settings = {**self._probe_settings, "member": pod.ip}
+        rate = self.system.capped(_WRITES_PER_S / 2)
         probe = StoreProbe(f"{__package__}.probe", MINORITY, rate, traffic.ledger, settings)
         return start_member_writer(self, traffic, pod, probe)
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """Send MoveLeader, as `etcdctl move-leader` does."""
-        target = next(pod for pod in self.followers() if pod.name == (candidate or pod.name))
-        member = self._ask(target, "maintenance/status")["header"]["member_id"]
+        """Return the fault that moves leadership to the pod `candidate`, or to any follower if that is empty."""
+        target = next(pod for pod in self.followers() if not candidate or pod.name == candidate)
+        target_id = self._post(target, "maintenance/status")["header"]["member_id"]
 
-        def ask() -> None:
-            self._ask(leader, "maintenance/transfer-leadership", targetID=member)
+        def move_leader() -> None:
+            self._post(leader, "maintenance/transfer-leadership", targetID=target_id)
 
-        return Switchover(self, leader, target, ask, awaited)
+        return Switchover(self, leader, target, move_leader, awaited)
 
     def data_folders(self, pod: Pod) -> list[str]:
         """Return the member's --data-dir."""
-        if not (folder := self._flag(pod, "data-dir")):
+        folder = self._read_flag(pod, "data-dir")
+        if not folder:
             raise Unknown(f"{pod.name} has neither --data-dir nor ETCD_DATA_DIR in its container's spec")
         return [folder]
 
-    def _revoke(self, lease: str) -> None:
-        self._ask(self.leading_pod(), "lease/revoke", ID=lease)
+    def _revoke_lease(self, lease: str) -> None:
+        self._post(self.leading_pod(), "lease/revoke", ID=lease)
 
-    def _flag(self, pod: Pod, name: str) -> str | None:
-        """Return the value of a flag or of its variable: empty for a bare flag, and None if it is not set."""
+    def _read_flag(self, pod: Pod, name: str) -> str | None:
+        """Return an etcd flag from the pod's command line or ETCD_* variable: "" if it has no value, None if unset."""
         containers = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]["containers"]
         etcd = next(container for container in containers if container["name"] == self.entry.container)
-        words = " ".join([*etcd.get("command", []), *etcd.get("args", [])]).split()
-        variables = {variable["name"]: variable.get("value") for variable in etcd.get("env", [])}
-        return next(_values(words, f"--{name}"), variables.get(f"ETCD_{name.upper().replace('-', '_')}"))
+        arguments = " ".join([*etcd.get("command", []), *etcd.get("args", [])]).split()
+        value = _parse_flag(arguments, f"--{name}")
+        if value is not None:
+            return value
+        variables: dict[str, str | None] = {variable["name"]: variable.get("value") for variable in etcd.get("env", [])}
+        return variables.get("ETCD_" + name.upper().replace("-", "_"))
 
-    def _ask(self, pod: Pod, path: str, **body: object) -> Any:
+    def _post(self, pod: Pod, path: str, **body: object) -> Any:
+        """Call a member's JSON gateway through the observer, and return the decoded response.
+
+        Raise AccessDenied if the member requires TLS or a login, and `Silent` for any other failure.
+        """
         url = f"http://{pod.ip}:{self.entry.port}/v3/{path}"
-        response = self.system.observer.ask_http(url, method="POST", json=body, within=_ASK_S)
-        if any(words in response.text for words in _REFUSALS) and response.status != 200:
-            raise access_denied(self.name, f"{pod.name} answers {response.text.strip()}", _PLAIN)
-        if response.status != 200:
-            raise Silent(f"{pod.name} does not answer: {response.error or response.text.strip()}")
-        return response.json()
+        response = self.system.observer.ask_http(url, method="POST", json=body, within=_REQUEST_TIMEOUT_S)
+        if response.status == 200:
+            return response.json()
+        if any(error in response.text for error in _ACCESS_ERRORS):
+            raise access_denied(self.name, f"{pod.name} responded with {response.text.strip()}", _PLAIN_HTTP_REMEDY)
+        raise Silent(f"{pod.name} does not respond: {response.error or response.text.strip()}")
 
 
 class Silent(Unknown):
-    """A member gave no answer, or an error."""
+    """A member did not respond, or returned an error. If this is not caught, the result is inconclusive."""
 
 
 class _Vote(NamedTuple):
@@ -185,7 +209,7 @@ class _Vote(NamedTuple):
     term: int
 
 
-def _votes(statuses: Mapping[str, Any]) -> dict[str, _Vote]:
+def _votes_by_pod(statuses: Mapping[str, Any]) -> dict[str, _Vote]:
     """Return the leader that each member follows, by pod name."""
     names_by_id = {status["header"]["member_id"]: name for name, status in statuses.items()}
     votes = {}
@@ -194,28 +218,34 @@ def _votes(statuses: Mapping[str, Any]) -> dict[str, _Vote]:
     return votes
 
 
-def _unhealthy_members(statuses: Mapping[str, Any], leader: str) -> list[str]:
+def _describe_unhealthy_members(statuses: Mapping[str, Any], leader: str) -> list[str]:
     """Report the members that lag behind the leader or have raised an alarm."""
     applied = {name: int(status.get("raftAppliedIndex", 0)) for name, status in statuses.items()}
-    problems = [f"{name} is behind" for name in statuses if applied[leader] - applied[name] > _BEHIND]
+    problems = [
+        f"{name} lags behind the leader" for name in statuses if applied[leader] - applied[name] > _MAX_LAG_ENTRIES
+    ]
     for name, status in statuses.items():
         problems.extend(f"{name} reports {error}" for error in status.get("errors", []))
     return problems
 
 
-def _values(words: Sequence[str], flag: str) -> Iterator[str]:
-    for word, following in zip(words, [*words[1:], "-"], strict=False):
-        if word.partition("=")[0] == flag:
-            yield word.partition("=")[2] if "=" in word or following.startswith("-") else following
+def _parse_flag(arguments: Sequence[str], flag: str) -> str | None:
+    """Return the value of `--flag=value` or `--flag value`: "" for a flag without a value, None if it is absent."""
+    for argument, following in pairwise([*arguments, "-"]):
+        name, equals_sign, value = argument.partition("=")
+        if name == flag:
+            return value if equals_sign or following.startswith("-") else following
+    return None
 
 
-def _prefix(ledger: str) -> str:
+def _key_prefix(ledger: str) -> str:
+    """Return the prefix of one scenario's test keys. `ledger` is the unique id of its writes."""
     return f"/holdfast/{ledger}/"
 
 
-def _encoded(text: str) -> str:
+def _to_base64(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def _decoded(text: str) -> str:
+def _from_base64(text: str) -> str:
     return base64.b64decode(text).decode()
