@@ -1,4 +1,4 @@
-"""Real Kafka nodes on loopback addresses, and holdfast's store before them."""
+"""Runs real Kafka nodes on loopback addresses, and builds holdfast's store for them."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from support.tests.stores.test_one_database import over
 
 OPEN, CONTROLLER = 19092, 19093  # ports without TLS and SASL
 NOBODY = {"user": "", "tls": None}
-_SMALL = {
+_BASE_SETTINGS = {
     "controller.listener.names": "CONTROLLER",
     "inter.broker.listener.name": "OPEN",
     "listener.security.protocol.map": "OPEN:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_PLAINTEXT,TLS:SSL,LOCAL:PLAINTEXT",
@@ -45,19 +45,20 @@ _SMALL = {
 
 @cache
 def _java() -> list[str]:
-    own = os.environ.get("HOLDFAST_TEST_SERVERS")
-    jars = Path(own, "kafka", "libs") if own else packages_of("kafka")
-    light = ["-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
-    return [str(from_debian("java")), *light, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{jars}/*"]
+    """Return the command that starts a small JVM with Kafka on its class path."""
+    servers_folder = os.environ.get("HOLDFAST_TEST_SERVERS")
+    jars = Path(servers_folder, "kafka", "libs") if servers_folder else packages_of("kafka")
+    jvm_options = ["-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
+    return [str(from_debian("java")), *jvm_options, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{jars}/*"]
 
 
 @contextmanager
-def node(folder: Path, number: int, settings: Mapping[str, object], *formatting: str) -> Iterator[Any]:
-    """The process of a node at `address(number)`, which may not listen yet."""
-    own = {**_SMALL, "node.id": number, "log.dirs": folder / f"data-{number}", **settings}
+def node(folder: Path, number: int, settings: Mapping[str, object], *format_options: str) -> Iterator[Any]:
+    """Format and start a Kafka node at `address(number)`. Yield its process, which may not be listening yet."""
+    properties = {**_BASE_SETTINGS, "node.id": number, "log.dirs": folder / f"data-{number}", **settings}
     file = folder / f"{number}.properties"
-    file.write_text("".join(f"{key}={value}\n" for key, value in own.items()))
-    storage = ["kafka.tools.StorageTool", "format", "-g", "-t", "A" * 21 + "Q", "-c", str(file), *formatting]
+    file.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
+    storage = ["kafka.tools.StorageTool", "format", "-g", "-t", "A" * 21 + "Q", "-c", str(file), *format_options]
     subprocess.run([*_java(), *storage], check=True)
     with subprocess.Popen([*_java(), "kafka.Kafka", str(file)]) as process:
         try:
@@ -66,79 +67,81 @@ def node(folder: Path, number: int, settings: Mapping[str, object], *formatting:
             process.kill()
 
 
-def roles(number: int, names: str, voter: int, **more: int) -> dict[str, object]:
-    """The settings for these roles, with listeners on these further ports."""
-    ports = {"OPEN": OPEN} if "broker" in names else {}
-    ports |= {**({"CONTROLLER": CONTROLLER} if "controller" in names else {}), **more}
+def roles(number: int, process_roles: str, voter: int, **extra_listeners: int) -> dict[str, object]:
+    """Return a node's settings for these comma-separated roles, with `voter` as the only controller."""
+    ports = {"OPEN": OPEN} if "broker" in process_roles else {}
+    if "controller" in process_roles:
+        ports["CONTROLLER"] = CONTROLLER
+    ports |= extra_listeners
     return {
-        "process.roles": names,
+        "process.roles": process_roles,
         "controller.quorum.voters": f"{voter}@{address(voter)}:{CONTROLLER}",
         "listeners": ",".join(f"{name}://{address(number)}:{port}" for name, port in ports.items()),
     }
 
 
 def asked(number: int, request: Any) -> Any:
-    """A broker's response to its administrator."""
+    """Send a request to broker `number` as a superuser, and return the response."""
 
-    async def ask() -> Any:
-        with closing(Line(NOBODY, address(number), OPEN)) as line:
-            return await asyncio.wait_for(line.ask(request), 30)
+    async def send() -> Any:
+        with closing(Line(NOBODY, address(number), OPEN)) as connection:
+            return await asyncio.wait_for(connection.ask(request), 30)
 
-    return asyncio.run(ask())
+    return asyncio.run(send())
 
 
 class KeptRun(SteppedRun):
-    """Probes whose connections outlive an attempt, on one event loop."""
+    """A run whose attempts share one event loop, so that the probe's connections stay open between them."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, *specs: Mapping[str, Any]) -> None:
         super().__init__(*specs)
         self._loop, self.clock = loop, SimpleNamespace(uncertainty=0.0)
 
     def attempt(self, name: str = "") -> Attempt:
-        """The next one."""
+        """Make the next attempt, and return it."""
         del name
         return self.overlapping(1)[0]
 
     def overlapping(self, count: int) -> list[Attempt]:
-        """So many attempts that begin at once."""
-        made, first, start = self._probe, len(self._made), time.monotonic()
+        """Make `count` attempts concurrently, and return them."""
+        kafka_probe, first, start = self._probe, len(self._made), time.monotonic()
 
-        async def one(seq: int) -> Attempt:
-            told = {**made.intent(seq), **(await made.attempt(seq)).line()}
-            return Attempt(made.name, seq, start, start=start, end=time.monotonic(), **told)
+        async def make_attempt(seq: int) -> Attempt:
+            fields = {**kafka_probe.intent(seq), **(await kafka_probe.attempt(seq)).line()}
+            return Attempt(kafka_probe.name, seq, start, start=start, end=time.monotonic(), **fields)
 
-        async def each() -> list[Attempt]:
-            return await asyncio.gather(*map(one, range(first, first + count)))
+        async def make_all() -> list[Attempt]:
+            return await asyncio.gather(*map(make_attempt, range(first, first + count)))
 
-        self._made += self._loop.run_until_complete(each())
+        self._made += self._loop.run_until_complete(make_all())
         return self._made[first:]
 
     def next_ok(self) -> Attempt:
-        """The first that succeeds: a new topic, group or leader takes a moment."""
+        """Repeat attempts until one succeeds, and return it. A new topic, group or leader takes a moment."""
         until(lambda: self.attempt().ok, "an attempt succeeds")
         return self._made[-1]
 
     def close(self) -> None:
-        """Drops its connections."""
+        """Close the probe's connections."""
         self._probe.close()
 
 
 class KeepingObserver(NearObserver):
-    """Starts such probes."""
+    """An in-process observer whose probes keep their connections between attempts."""
 
     def __init__(self, behind_service: str) -> None:
         super().__init__({"kafka": behind_service})
         self.loop, self.runs = asyncio.new_event_loop(), list[KeptRun]()
 
     def start(self, plan: ProbePlan, node: str | None = None) -> KeptRun:
-        """Its probe, which waits for the test."""
+        """Create a run for the plan's only probe. It makes attempts only when the test asks for them."""
         (spec,) = json.loads(json.dumps(plan.body("run")))["probes"]
         spec["brokers"] = [(self._resolved(host), port) for host, port in spec["brokers"]]
         self.runs.append(KeptRun(self.loop, spec))
         return self.runs[-1]
 
     def close(self) -> None:
-        """Ends all runs."""
+        """Close all runs and the event loop."""
         for run in self.runs:
             run.close()
         self.loop.run_until_complete(asyncio.sleep(0))
@@ -147,18 +150,20 @@ class KeepingObserver(NearObserver):
 
 @contextmanager
 def stores(folder: Path, numbers: Sequence[int]) -> Iterator[Any]:
-    """A function from the keys of an entry to its store, whose pods are these nodes."""
+    """Yield a factory that takes profile keys, and returns a Kafka store whose pods are these nodes."""
     cluster = Namespace()
     cluster.run("kafka", [address(number) for number in numbers])
     for (kind, _, _), body in cluster.objects.items():
         if kind == "pods":
             body["spec"]["containers"][0]["volumeMounts"] = [{"name": "data", "mountPath": "/"}]
 
-    patient = patch.multiple(probe, _FIND_S=30, _CONNECT_S=30, _ANSWER_S=30)  # a busy machine is no outage
+    long_timeouts = patch.multiple(
+        probe, _FIND_LEADER_TIMEOUT_S=30, _CONNECT_TIMEOUT_S=30, _RESPONSE_TIMEOUT_S=30
+    )  # a busy machine is no outage
     with (
         closing(KeepingObserver(address(numbers[0]))) as observer,
-        patient,
-        patch.multiple(brokers, _ASK_S=30, _SLOW_S=30),
+        long_timeouts,
+        patch.multiple(brokers, _QUERY_TIMEOUT_S=30, _SLOW_QUERY_TIMEOUT_S=30),
     ):
 
         def store(**keys: object) -> Any:
@@ -172,11 +177,11 @@ def stores(folder: Path, numbers: Sequence[int]) -> Iterator[Any]:
 
 
 def reader(kafka: Any, traffic: Any) -> KeptRun:
-    """Starts the store's consumer."""
+    """Start the store's consumer, and return its run."""
     kafka.read_beside(traffic)
     return traffic.running_probes.extra_runs.pop()  # type: ignore[no-any-return]
 
 
 def end(kafka: Any) -> None:
-    """The scenario's clean-up."""
+    """Run the scenario's clean-ups, and raise the first error."""
     raise_first(kafka.system.left_data.world.clean_ups.run())

@@ -25,7 +25,7 @@ from support.tests.stores.lab import PASSWORD, SPACE, Namespace, NearObserver, a
 from support.tests.stores.programs import from_conda
 from support.tests.stores.test_one_database import over
 
-_SMALL = ["--wiredTigerCacheSizeGB", "0.25", "--setParameter", "diagnosticDataCollectionEnabled=false"]
+_LOW_MEMORY_OPTIONS = ["--wiredTigerCacheSizeGB", "0.25", "--setParameter", "diagnosticDataCollectionEnabled=false"]
 _NEVER_MS = 3_600_000  # no election unless a test asks for one, however slow the host is
 _WRITER = [{"role": "readWrite", "db": "holdfast"}]
 USERS = {
@@ -44,21 +44,23 @@ class Lab:
         self.folder, self.port = folder, free_port()
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         self.world: Any = None  # the scenario of the latest `store`
-        self._root: dict[str, Any] = {}
+        self._root_login: dict[str, Any] = {}
 
     def host(self, number: int) -> str:
-        """Its name in a replica set."""
+        """Return the server's "<host>:<port>" in a replica set."""
         return f"{address(number)}:{self.port}"
 
     def start(self, numbers: Sequence[int], *options: str, program: str = "mongod") -> None:
-        """Starts these servers, also again, and waits until they listen."""
+        """Start or restart these servers, and wait until they listen."""
         for number in numbers:
-            (data := self.folder / str(number)).mkdir(exist_ok=True)
-            words = ["--bind_ip", address(number), "--port", str(self.port), "--nounixsocket", *options]
-            words += ["--logpath", f"{data}.log", "--logappend"]
-            words += ["--dbpath", str(data), *_SMALL] if program == "mongod" else []
+            data = self.folder / str(number)
+            data.mkdir(exist_ok=True)
+            arguments = ["--bind_ip", address(number), "--port", str(self.port), "--nounixsocket", *options]
+            arguments += ["--logpath", f"{data}.log", "--logappend"]
+            if program == "mongod":
+                arguments += ["--dbpath", str(data), *_LOW_MEMORY_OPTIONS]
             self.processes[number] = subprocess.Popen(
-                [from_conda("mongodb") / program, *words], stdout=subprocess.DEVNULL
+                [from_conda("mongodb") / program, *arguments], stdout=subprocess.DEVNULL
             )
         for number in numbers:
             until(partial(self._listens, number), "it listens")
@@ -68,30 +70,40 @@ class Lab:
         return True
 
     def signal(self, number: int, which: signal.Signals) -> None:
-        """After SIGKILL it is gone."""
+        """Send a signal to a server. After SIGKILL, wait for it to exit."""
         self.processes[number].send_signal(which)
         if which is signal.SIGKILL:
             self.processes.pop(number).wait()
 
     def client(self, number: int, **options: Any) -> MongoClient[Any]:
-        """As root, once there is one."""
-        return MongoClient(self.host(number), directConnection=True, timeoutMS=HUNG_S * 1000, **self._root, **options)
+        """Return a client for one server, which logs in as root once that user exists."""
+        return MongoClient(
+            self.host(number), directConnection=True, timeoutMS=HUNG_S * 1000, **self._root_login, **options
+        )
 
     def admin(self, number: int, command: dict[str, Any]) -> Any:
-        """The reply to one command."""
+        """Run an admin command on one server, and return the reply."""
         with self.client(number) as client:
             return client.admin.command(command)
 
-    def found(self, members: dict[int, dict[str, Any]], *, users: bool = False, **more: Any) -> None:
-        """Makes a replica set of these servers. The first is elected by itself: nobody may ask for that yet."""
+    def initiate_replica_set(
+        self, members: dict[int, dict[str, Any]], *, users: bool = False, **extra_config: Any
+    ) -> None:
+        """Initiate a replica set from server numbers and their member options. With `users`, also create `USERS`.
+
+        At first only the lowest number is electable, because no user exists yet who could request an election.
+        """
         first = min(members)
-        entries = [{"_id": number, "host": self.host(number), **own} for number, own in members.items()]
-        modest = [entry if entry["_id"] == first else {**entry, "priority": 0} for entry in entries]
-        quick = {"electionTimeoutMillis": 3000, "heartbeatIntervalMillis": 1000, "chainingAllowed": False}
-        self.admin(first, {"replSetInitiate": {"_id": "rs", "members": modest, "settings": quick, **more}})
+        entries = [{"_id": number, "host": self.host(number), **options} for number, options in members.items()]
+        initial_entries = [entry if entry["_id"] == first else {**entry, "priority": 0} for entry in entries]
+        fast_settings = {"electionTimeoutMillis": 3000, "heartbeatIntervalMillis": 1000, "chainingAllowed": False}
+        self.admin(
+            first,
+            {"replSetInitiate": {"_id": "rs", "members": initial_entries, "settings": fast_settings, **extra_config}},
+        )
         until(lambda: self.admin(first, {"hello": 1})["isWritablePrimary"], "it leads")
         for user in USERS if users else ():
-            until(partial(self._add, user), f"there is {user}")
+            until(partial(self._create_user, user), f"there is {user}")
 
         def reconfigure() -> object:
             config = self.admin(first, {"replSetGetConfig": 1})["config"]
@@ -102,18 +114,18 @@ class Lab:
 
         until(reconfigure, "all may lead")
 
-    def _add(self, user: str) -> bool:
-        """Root is made by the exception for localhost, from where every connection comes here."""
+    def _create_user(self, user: str) -> bool:
+        """Create one of `USERS` unless it exists. Root is created under MongoDB's localhost exception."""
         try:
             self.admin(0, {"createUser": user, "pwd": PASSWORD, "roles": USERS[user], "writeConcern": {"w": 1}})
         except OperationFailure as error:
             if error.code not in (13, 51003):  # it is there: the exception has ended, or its name is taken
                 raise
-        self._root = {"username": "root", "password": PASSWORD}
+        self._root_login = {"username": "root", "password": PASSWORD}
         return True
 
     def elect(self, number: int) -> None:
-        """Makes it the primary."""
+        """Make this server the primary."""
 
         def leads() -> bool:
             return self.admin(number, {"hello": 1})["isWritablePrimary"] or not self.admin(number, {"replSetStepUp": 1})
@@ -121,18 +133,18 @@ class Lab:
         until(leads, "it leads")
 
     def key_file(self) -> list[str]:
-        """The options by which members trust each other, and ask everybody else for a password."""
+        """Write a key file, and return the options that enable authentication with it."""
         (file := self.folder / "key").write_text("sharedsecret")
         os.chmod(file, 0o600)
         return ["--keyFile", str(file)]
 
     def store(self, numbers: Sequence[int], user: str = "", observer: Any = None, **entry: Any) -> Any:
-        """These servers as a scenario sees them."""
+        """Return a MongoDB store whose pods are these servers. `entry` has further profile keys."""
         cluster = Namespace()
         cluster.run("mongo", [address(number) for number in numbers], {})
         for number in range(len(numbers)):
-            own = cluster.objects["pods", SPACE, f"mongo-{number}"]["spec"]["containers"][0]
-            own["volumeMounts"] = [{"name": "data", "mountPath": str(self.folder)}]
+            container = cluster.objects["pods", SPACE, f"mongo-{number}"]["spec"]["containers"][0]
+            container["volumeMounts"] = [{"name": "data", "mountPath": str(self.folder)}]
         account = {"account": {"user": user, "secret": "passwords/right"}} if user else {}
         entry = {"statefulset": "mongo", "replicas": len(numbers), "port": self.port, **account, **entry}
         profile = {"promises": ["database"], "cluster": {"namespace": SPACE}, "mongodb": {"orders": entry}}
@@ -141,7 +153,7 @@ class Lab:
 
 
 class Patient(NearObserver):
-    """A busy machine is no outage: it waits `within` seconds for every answer."""
+    """An observer that waits `within` seconds for every response, so that a busy host does not look like an outage."""
 
     def __init__(self, within: float = 20.0) -> None:
         super().__init__()
@@ -152,18 +164,20 @@ class Patient(NearObserver):
 
 
 def settled(store: Any) -> Any:
-    """The same store, once nothing is unsettled."""
-    whole: Any = without_complaints("a whole replica set", list)
-    eventually(store.unsettled, whole, HUNG_S, "It does not settle", retrying=(Unknown,), pause=steadily(0.5))
+    """Wait until the replica set is healthy, and return the store."""
+    is_healthy: Any = without_complaints("a healthy replica set", list)
+    eventually(
+        store.unsettled, is_healthy, HUNG_S, "The replica set is not healthy", retrying=(Unknown,), pause=steadily(0.5)
+    )
     return store
 
 
 @contextmanager
 def lab(folder: Path) -> Iterator[Lab]:
-    """Kills what was started."""
-    made = Lab(folder)
+    """Yield a `Lab` without servers, and afterwards kill all that were started."""
+    servers = Lab(folder)
     try:
-        yield made
+        yield servers
     finally:
-        for number in [*made.processes]:
-            made.signal(number, signal.SIGKILL)
+        for number in [*servers.processes]:
+            servers.signal(number, signal.SIGKILL)

@@ -22,11 +22,11 @@ from support.tests.stores.programs import from_conda, from_debian
 from support.tests.stores.test_one_database import over
 
 HOSTS = [address(number) for number in range(3)]
-_SMALL = ["--innodb-buffer-pool-size=16M", "--skip-name-resolve", "--user=root"]
+_BASE_OPTIONS = ["--innodb-buffer-pool-size=16M", "--skip-name-resolve", "--user=root"]
 
 
 class PatientObserver(NearObserver):
-    """A busy machine is no outage."""
+    """An observer with long timeouts, so that a busy host does not look like an outage."""
 
     patience = HUNG_S
 
@@ -36,19 +36,23 @@ class PatientObserver(NearObserver):
 
 
 class Servers:
-    """The StatefulSet `orders`, whose Service leads to the first pod until `cluster.serve` says otherwise."""
+    """Real servers as the StatefulSet `orders`. Its Service selects the first pod until `cluster.serve` changes it."""
 
     def __init__(self, folder: Path, size: int, *, mysql: bool) -> None:
         self.folder, self.hosts, self.port, self._mysql = folder, HOSTS[:size], free_port(), mysql
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         self._options: dict[int, Sequence[str]] = {}
         self._program = str(from_conda("mysql") / "mysqld" if mysql else from_debian("mariadbd"))
-        first = ["--no-defaults", f"--datadir={folder}/0", *_SMALL]
+        init_options = ["--no-defaults", f"--datadir={folder}/0", *_BASE_OPTIONS]
         if mysql:
-            command = [self._program, *first, "--initialize-insecure"]
+            command = [self._program, *init_options, "--initialize-insecure"]
         else:
-            own = ["--auth-root-authentication-method=normal", "--skip-test-db", "--innodb-log-file-size=8M"]
-            command = [str(from_debian("mariadb-install-db")), *first, *own]
+            mariadb_options = [
+                "--auth-root-authentication-method=normal",
+                "--skip-test-db",
+                "--innodb-log-file-size=8M",
+            ]
+            command = [str(from_debian("mariadb-install-db")), *init_options, *mariadb_options]
         subprocess.run(["unshare", "-r", *command], check=True, capture_output=True)
         for member in range(1, size):
             shutil.copytree(folder / "0", folder / str(member), ignore=shutil.ignore_patterns("auto.cnf"))
@@ -60,16 +64,27 @@ class Servers:
         self.cluster.serve("orders", "orders-0", port=self.port)
 
     def start(self, member: int, *options: str) -> None:
-        """Without options, with those that it had."""
+        """Start a server and wait until it responds. Without options, reuse those of its last start."""
         self._options[member] = options or self._options.get(member, ())
         pod = self.cluster.get("pods", f"orders-{member}", SPACE)
         pod["spec"]["containers"][0]["args"] = list(self._options[member])
         self.cluster.put("pods", pod, SPACE)
-        own = ["--mysqlx=OFF"] if self._mysql else ["--innodb-log-file-size=8M", "--aria-pagecache-buffer-size=2M"]
-        place = [f"--bind-address={self.hosts[member]}", f"--port={self.port}", f"--server-id={member + 1}"]
-        files = [f"--{name}={self.folder}/{member}{end}" for name, end in _FILES.items()]
-        named = ["unshare", "-ru", "sh", "-c", f'hostname orders-{member} && exec "$@"', "sh"]
-        command = [*named, self._program, "--no-defaults", *files, *place, *_SMALL, *own, *self._options[member]]
+        flavor_options = (
+            ["--mysqlx=OFF"] if self._mysql else ["--innodb-log-file-size=8M", "--aria-pagecache-buffer-size=2M"]
+        )
+        identity = [f"--bind-address={self.hosts[member]}", f"--port={self.port}", f"--server-id={member + 1}"]
+        files = [f"--{name}={self.folder}/{member}{suffix}" for name, suffix in _FILES.items()]
+        set_hostname = ["unshare", "-ru", "sh", "-c", f'hostname orders-{member} && exec "$@"', "sh"]
+        command = [
+            *set_hostname,
+            self._program,
+            "--no-defaults",
+            *files,
+            *identity,
+            *_BASE_OPTIONS,
+            *flavor_options,
+            *self._options[member],
+        ]
         self.processes[member] = subprocess.Popen(command, stderr=subprocess.DEVNULL)
         until(lambda: self.do("SELECT 1", member=member), f"orders-{member} answers")
 
@@ -80,6 +95,7 @@ class Servers:
 
     @contextmanager
     def frozen(self, member: int) -> Iterator[None]:
+        """Pause a server with SIGSTOP for the duration of the block."""
         self.processes[member].send_signal(signal.SIGSTOP)
         try:
             yield
@@ -87,9 +103,9 @@ class Servers:
             self.processes[member].send_signal(signal.SIGCONT)
 
     def do(self, *statements: str, member: int = 0) -> Any:
-        """As root; the rows of the last."""
-        place = f"{self.folder}/{member}.sock"
-        with closing(pymysql.connect(unix_socket=place, user="root", autocommit=True, ssl_disabled=True)) as root:
+        """Run SQL statements as root, and return the rows of the last one."""
+        socket_path = f"{self.folder}/{member}.sock"
+        with closing(pymysql.connect(unix_socket=socket_path, user="root", autocommit=True, ssl_disabled=True)) as root:
             cursor = root.cursor()
             for statement in statements:
                 cursor.execute(statement)
@@ -97,36 +113,43 @@ class Servers:
 
     @contextmanager
     def set(self, member: int = 0, **values: object) -> Iterator[None]:
-        """Global variables, for a while."""
+        """Set global variables for the duration of the block."""
         before = self.do(f"SELECT {', '.join(f'@@GLOBAL.{name}' for name in values)}", member=member)[0]
         self.do(*(f"SET GLOBAL {name} = {value!r}" for name, value in values.items()), member=member)
         try:
             yield
         finally:
-            self.do(*(f"SET GLOBAL {name} = {one!r}" for name, one in zip(values, before, strict=True)), member=member)
+            self.do(*(f"SET GLOBAL {name} = {old!r}" for name, old in zip(values, before, strict=True)), member=member)
 
     def account(self, user: str, *grants: str) -> None:
-        self.do(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'", *(f"GRANT {one} TO {user}" for one in grants))
+        """Create a user with these grants on the first server."""
+        self.do(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'", *(f"GRANT {grant} TO {user}" for grant in grants))
 
-    def traces(self, member: int = 0) -> list[str]:
-        """The databases and tables that have holdfast in their names."""
+    def leftovers(self, member: int = 0) -> list[str]:
+        """Return the names of the databases and tables that start with "holdfast"."""
         tables = "SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_NAME LIKE 'holdfast%'"
-        return [
-            row[0] for query in ("SHOW DATABASES LIKE 'holdfast%'", tables) for row in self.do(query, member=member)
-        ]
+        rows = [*self.do("SHOW DATABASES LIKE 'holdfast%'", member=member), *self.do(tables, member=member)]
+        return [row[0] for row in rows]
 
     def scenario(self, account: dict[str, str] | None = None, **entry: Any) -> World:
-        inside = {"statefulset": "orders", "replicas": len(self.hosts), "service": "orders", "port": self.port}
-        whole = {**({} if "external" in entry else inside), "account": {"secret": "passwords/right", **(account or {})}}
-        profile = {"promises": ["database"], "cluster": {"namespace": SPACE}, "mysql": {"orders": whole | entry}}
+        """Return the world of a scenario about these servers. The arguments override keys of the profile entry."""
+        in_cluster = {"statefulset": "orders", "replicas": len(self.hosts), "service": "orders", "port": self.port}
+        defaults = {
+            **({} if "external" in entry else in_cluster),
+            "account": {"secret": "passwords/right", **(account or {})},
+        }
+        profile = {"promises": ["database"], "cluster": {"namespace": SPACE}, "mysql": {"orders": defaults | entry}}
         profile["allow"] = {
             "test_data": {entry["external"]["host"]: "It is a test's own."} if "external" in entry else {}
         }
-        made = over(self.cluster, PatientObserver(self.cluster.services), written(self.folder, yaml.safe_dump(profile)))
-        made.installation.subject = "orders"
-        return made
+        world = over(
+            self.cluster, PatientObserver(self.cluster.services), written(self.folder, yaml.safe_dump(profile))
+        )
+        world.installation.subject = "orders"
+        return world
 
     def store(self, account: dict[str, str] | None = None, **entry: Any) -> Any:
+        """Return the MySQL store of a new scenario. The arguments override keys of the profile entry."""
         return self.scenario(account, **entry).installation.database
 
 
@@ -136,11 +159,11 @@ OWN = "CREATE, DROP, INSERT, SELECT ON holdfast.*"
 
 @contextmanager
 def servers(size: int, *, mysql: bool = False) -> Iterator[Servers]:
-    """Their data directories; none runs yet."""
+    """Initialise the data directories of `size` servers without starting them. Afterwards, kill those that run."""
     with tempfile.TemporaryDirectory(prefix="mysql") as folder:  # short, for the sockets
-        made = Servers(Path(folder), size, mysql=mysql)
+        lab = Servers(Path(folder), size, mysql=mysql)
         try:
-            yield made
+            yield lab
         finally:
-            for member in list(made.processes):
-                made.kill(member)
+            for member in list(lab.processes):
+                lab.kill(member)

@@ -1,4 +1,4 @@
-"""Three real RabbitMQ nodes on loopback addresses, and holdfast's store over them."""
+"""Runs three real RabbitMQ nodes on loopback addresses, and builds holdfast's store for them."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ from support.tests.stores.programs import from_conda
 from support.tests.stores.test_one_database import over
 
 ADDRESSES = [address(number) for number in range(3)]
-_QUIET = "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none -setcookie lab -start_epmd false"
+_LOW_CPU_ERLANG_FLAGS = "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none -setcookie lab -start_epmd false"
 
 
 class Brokers:
-    """The user `admin` is the team's, and `holdfast` has only the rights that the manual names."""
+    """A RabbitMQ cluster with the team's user `admin`, and a user `holdfast` with only the documented permissions."""
 
     def __init__(self, folder: Path) -> None:
         self.folder, self._bin, self._pem = folder, from_conda("rabbitmq"), certificate(folder)
@@ -34,53 +34,55 @@ class Brokers:
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
 
     def start(self, *numbers: int) -> None:
-        """Returns when they serve."""
+        """Start these nodes, and wait until they accept connections."""
         for number in numbers:
             home = self.folder / str(number)
             home.mkdir(exist_ok=True)
             (home / "plugins").write_text("[rabbitmq_management].")
             (home / "rabbitmq.conf").write_text("".join(f"{k} = {v}\n" for k, v in self._settings(number).items()))
-            own = {"NODENAME": f"mq{number}@localhost", "DIST_PORT": self._peers[number], "LOG_BASE": home}
-            own |= {"CONFIG_FILE": home / "rabbitmq.conf", "ENABLED_PLUGINS_FILE": home / "plugins"}
-            own |= {"MNESIA_BASE": home / "data", "SERVER_ADDITIONAL_ERL_ARGS": _QUIET}
-            variables = {f"RABBITMQ_{name}": str(value) for name, value in own.items()}
+            environment = {"NODENAME": f"mq{number}@localhost", "DIST_PORT": self._peers[number], "LOG_BASE": home}
+            environment |= {"CONFIG_FILE": home / "rabbitmq.conf", "ENABLED_PLUGINS_FILE": home / "plugins"}
+            environment |= {"MNESIA_BASE": home / "data", "SERVER_ADDITIONAL_ERL_ARGS": _LOW_CPU_ERLANG_FLAGS}
+            variables = {f"RABBITMQ_{name}": str(value) for name, value in environment.items()}
             self._run(number, ["rabbitmq-server"], HOME=str(home), **variables)
         check = f"health/checks/port-listener/{self.tls_port}"  # the listeners start last
         for number in numbers:
             until(lambda at=number: self.call("GET", check, at=at), f"node {number} serves")
 
     def start_epmd(self) -> None:
-        """The nodes' port mapper, which would outlive them if they started it."""
+        """Start Erlang's port mapper, which would outlive the nodes if they started it themselves."""
         self._run(-1, ["epmd"])
 
-    def furnish(self) -> None:
-        """The user, the team's quorum queue `orders` and its classic queue `mails`, both led by the first node."""
-        own = r"^holdfast\."
-        until(lambda: sum(one["running"] for one in self.call("GET", "nodes")) == 3, "they are one cluster")
+    def create_user_and_queues(self) -> None:
+        """Create holdfast's user, the quorum queue `orders` and the classic queue `mails`, both on the first node."""
+        pattern = r"^holdfast\."
+        until(lambda: sum(node["running"] for node in self.call("GET", "nodes")) == 3, "they are one cluster")
         self.call("PUT", "users/holdfast", password=PASSWORD, tags="monitoring")
-        self.call("PUT", "permissions/%2F/holdfast", configure=own, write=rf"{own}|^amq\.default$", read=own)
+        self.call(
+            "PUT", "permissions/%2F/holdfast", configure=pattern, write=rf"{pattern}|^amq\.default$", read=pattern
+        )
         self.call("PUT", "queues/%2F/orders", durable=True, arguments={"x-queue-type": "quorum"})
         self.call("PUT", "queues/%2F/mails", durable=True)
 
     def signal(self, number: int, which: signal.Signals) -> None:
-        """To the whole process group of a node."""
+        """Send a signal to a node's whole process group. After SIGKILL, wait for it to exit."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.processes[number].pid, which)
         if which == signal.SIGKILL:
             self.processes.pop(number).wait()
 
     def call(self, method: str, path: str, at: int = 0, **body: object) -> Any:
-        """The management API, as the team."""
+        """Call the management API of node number `at` as the administrator, and return the JSON if there is any."""
         url, login = f"http://{ADDRESSES[at]}:{self.api}/api/{path}", ("admin", PASSWORD)
-        answer = httpx.request(method, url, json=body or None, auth=login, timeout=HUNG_S, trust_env=False)
-        return answer.raise_for_status().json() if answer.content else answer.raise_for_status()
+        response = httpx.request(method, url, json=body or None, auth=login, timeout=HUNG_S, trust_env=False)
+        return response.raise_for_status().json() if response.content else response.raise_for_status()
 
     def names(self) -> set[str]:
-        """Of all queues."""
-        return {one["name"] for one in self.call("GET", "queues?disable_stats=true")}
+        """Return the names of all queues."""
+        return {queue["name"] for queue in self.call("GET", "queues?disable_stats=true")}
 
     def world(self, folder: Path, observer: Any = None, pods: int = 3, **keys: object) -> World:
-        """A scenario whose profile has these keys beside the usual ones."""
+        """Return the world of a scenario about this cluster. `keys` override those of the profile entry."""
         cluster, mounts = Namespace(), [{"name": "data", "mountPath": str(self.folder)}]
         cluster.run("mq", ADDRESSES[:pods], {})
         for pod in cluster.list("pods", SPACE):
@@ -91,12 +93,14 @@ class Brokers:
         return over(cluster, observer or NearObserver(), written(folder, yaml.safe_dump(profile)))
 
     def _run(self, number: int, command: list[str], **variables: str) -> None:
+        """Start a process in its own process group, with these environment variables."""
         variables |= {"PATH": f"{self._bin}:{os.environ['PATH']}", "LANG": "C.UTF-8"}
         variables |= {"ERL_EPMD_ADDRESS": "127.0.0.1", "ERL_EPMD_PORT": str(self._epmd)}
         with (self.folder / f"{number}.log").open("ab") as log:
             self.processes[number] = subprocess.Popen(command, env=variables, stdout=log, stderr=log, process_group=0)
 
     def _settings(self, number: int) -> dict[str, object]:
+        """Return the contents of a node's rabbitmq.conf."""
         ip, tls = ADDRESSES[number], ("ssl_options", "management.ssl")
         return {
             "listeners.tcp.1": f"{ip}:{self.port}",
@@ -116,12 +120,12 @@ class Brokers:
 
 @contextlib.contextmanager
 def running(folder: Path) -> Iterator[Brokers]:
-    """A furnished cluster."""
+    """Yield a running cluster of three nodes with its users and queues, and kill it afterwards."""
     brokers = Brokers(folder)
     try:
         brokers.start_epmd()
         brokers.start(0, 1, 2)
-        brokers.furnish()
+        brokers.create_user_and_queues()
         yield brokers
     finally:
         for number in [*brokers.processes]:

@@ -32,16 +32,16 @@ from support.tests.stores.test_one_database import over
 def etcd(tmp_path):
     assert shutil.which("etcd"), "etcd is missing: apt-get install etcd-server"
     port = free_port()
-    peer = next(one for one in iter(free_port, 0) if one != port)
+    peer = next(candidate for candidate in iter(free_port, 0) if candidate != port)
     members = ",".join(f"etcd-{number}=http://{ip}:{peer}" for number, ip in enumerate(ADDRESSES))
     with ExitStack() as stack:
         processes = {}
         for number, ip in enumerate(ADDRESSES):
             name, clients, peers = f"etcd-{number}", f"http://{ip}:{port}", f"http://{ip}:{peer}"
-            words = f"etcd --name {name} --initial-cluster {members} --election-timeout 3000"
-            words += f" --listen-client-urls {clients} --advertise-client-urls {clients}"
-            words += f" --listen-peer-urls {peers} --initial-advertise-peer-urls {peers}"
-            started = subprocess.Popen(words.split(), cwd=tmp_path, stderr=subprocess.DEVNULL)
+            command = f"etcd --name {name} --initial-cluster {members} --election-timeout 3000"
+            command += f" --listen-client-urls {clients} --advertise-client-urls {clients}"
+            command += f" --listen-peer-urls {peers} --initial-advertise-peer-urls {peers}"
+            started = subprocess.Popen(command.split(), cwd=tmp_path, stderr=subprocess.DEVNULL)
             processes[name] = stack.enter_context(started)
             stack.callback(started.kill)
         cluster = Namespace()
@@ -63,17 +63,17 @@ def etcd(tmp_path):
 
 def writer(store):
     leader = store.leading_pod()
-    lease = store._ask(leader, "lease/grant", TTL=60)["ID"]
+    lease = store._post(leader, "lease/grant", TTL=60)["ID"]
     settings = {"host": leader.ip, "port": store.entry.port, "prefix": "/holdfast/l/", "lease": lease}
     return probe_from(StoreProbe("holdfast_etcd.probe", DIRECT, 20.0, "l", settings).spec())
 
 
 def test_every_member_has_what_the_leader_confirmed(etcd):
     store, _ = etcd
-    seen, probe = store.leadership(Deadline(1)), writer(store)
+    state, probe = store.leadership(Deadline(1)), writer(store)
     results = [asyncio.run(probe.attempt(seq)) for seq in range(3)]
-    assert {(one.outcome, one.answered_by, int(one.timeline, 16)) for one in results} == {
-        ("ok", seen.leader.ip, seen.term)
+    assert {(result.outcome, result.answered_by, int(result.timeline, 16)) for result in results} == {
+        ("ok", state.leader.ip, state.term)
     }
     for pod in store.pods():
         assert len(list(store.stored(pod, SimpleNamespace(ledger="l")))) == 3
@@ -81,17 +81,21 @@ def test_every_member_has_what_the_leader_confirmed(etcd):
 
 
 @pytest.mark.parametrize("beside", [False, True], ids=["one_writer", "two_writers"])
-def test_an_agent_with_the_files_of_the_pod_writes_and_every_member_has_it(etcd, tmp_path, monkeypatch, beside):
+def test_writes_from_a_real_agent_reach_every_member(etcd, tmp_path, monkeypatch, beside):
     store, _ = etcd
     leader, (follower,), nodes = store.leading_pod(), store.followers(), []
     with observing(tmp_path, monkeypatch, [store.system.profile]) as (observer, ways):
-        ways.proxy = False  # this one passes on only JSON, and a journal is none
+        ways.proxy = False  # the fake proxy forwards only JSON, which a journal is not
         observer.ensure(Source(), 1)
 
         def start(plan, node=None):
-            """No DNS knows the Service here, and there is one node."""
+            """Replace the Service's name with the leader's IP, and ignore the node: there is no DNS and
+            only one node.
+            """
             nodes.append(node)
-            return Observer.start(observer, replace(plan, probes=[through(leader, probe) for probe in plan.probes]))
+            return Observer.start(
+                observer, replace(plan, probes=[with_host_of(leader, probe) for probe in plan.probes])
+            )
 
         monkeypatch.setattr(observer, "start", start)
         monkeypatch.setattr(type(store.system), "observer", observer)
@@ -101,14 +105,18 @@ def test_an_agent_with_the_files_of_the_pod_writes_and_every_member_has_it(etcd,
             assert store.write_beside(traffic, follower) == MINORITY
             traffic.running_probes.extra_runs[0].wait_confirmed(3, MINORITY, HUNG_S)
         traffic.stop_all()
-        confirmed = {(one.probe, one.seq, one.checksum) for one in traffic.attempts(*traffic.writers) if one.ok}
+        confirmed = {
+            (attempt.probe, attempt.seq, attempt.checksum)
+            for attempt in traffic.attempts(*traffic.writers)
+            if attempt.ok
+        }
         expected = ({DIRECT, MINORITY}, [None, follower.node]) if beside else ({DIRECT}, [None])
         assert ({probe for probe, *_ in confirmed}, nodes) == expected
         for pod in store.pods():
             assert confirmed <= {(*row.key, row.checksum) for row in store.stored(pod, traffic)}
 
 
-def through(pod, probe):
+def with_host_of(pod, probe):
     return replace(probe, settings={**probe.settings, "host": pod.ip})
 
 
@@ -125,19 +133,19 @@ def test_without_a_quorum_nothing_is_confirmed_and_the_lost_member_is_named(etcd
     processes[replica.name].kill()
     processes[replica.name].wait()
     assert asyncio.run(probe.attempt(0)).outcome != "ok"
-    assert f"{replica.name} does not answer" in " ".join(store.unsettled(Deadline(1)))
+    assert f"{replica.name} does not respond" in " ".join(store.unsettled(Deadline(1)))
 
 
 def test_the_writer_keeps_its_leader_until_a_write_fails(etcd, monkeypatch):
-    monkeypatch.setattr("holdfast_etcd.probe._FRESH_S", HUNG_S)
+    monkeypatch.setattr("holdfast_etcd.probe._LEADER_CACHE_S", HUNG_S)
     store, processes = etcd
-    probe, leader, sought = writer(store), store.leading_pod(), []
-    status = probe._status
-    monkeypatch.setattr(probe, "_status", lambda ip: sought.append(ip) or status(ip))
-    assert ([asyncio.run(probe.attempt(seq)).outcome for seq in range(3)], len(sought)) == (["ok"] * 3, 1)
+    probe, leader, lookups = writer(store), store.leading_pod(), []
+    status = probe._fetch_status
+    monkeypatch.setattr(probe, "_fetch_status", lambda ip: lookups.append(ip) or status(ip))
+    assert ([asyncio.run(probe.attempt(seq)).outcome for seq in range(3)], len(lookups)) == (["ok"] * 3, 1)
     processes[leader.name].kill()
     processes[leader.name].wait()
-    assert ([asyncio.run(probe.attempt(seq)).outcome for seq in (3, 4)], len(sought)) == (["fail"] * 2, 2)
+    assert ([asyncio.run(probe.attempt(seq)).outcome for seq in (3, 4)], len(lookups)) == (["fail"] * 2, 2)
 
 
 def test_a_member_without_fsync_is_a_risk(etcd):
@@ -147,6 +155,6 @@ def test_a_member_without_fsync_is_a_risk(etcd):
     assert store.risks(Deadline(1)) == ["etcd-1 runs with --unsafe-no-fsync"]
 
 
-def test_the_only_store_answers_to_its_noun(etcd):
+def test_the_only_store_can_be_addressed_as_the_database(etcd):
     store, _ = etcd
     assert store.system.the(Workload, "database") is store.system.the(Workload, "registry") is store

@@ -1,4 +1,4 @@
-"""One real broker with ACLs, that would create any topic that is asked for: signing in, and doing no harm."""
+"""Login, permissions and safety against one real broker that has ACLs and auto-creates topics."""
 
 import json
 import subprocess
@@ -27,7 +27,7 @@ APP = {"port": SASL, "user": "app", "password": "passwords/right", "prefix": "sh
 TOPIC, GROUP, LITERAL, PREFIXED, ALLOW = 2, 3, 3, 4, 3
 READ, WRITE, CREATE, DELETE, DESCRIBE, DESCRIBE_CONFIGS = 3, 4, 5, 6, 8, 10
 SEES = [(TOPIC, "orders", LITERAL, DESCRIBE), (TOPIC, "orders", LITERAL, DESCRIBE_CONFIGS)]
-USES = [(TOPIC, "shop.holdfast-", PREFIXED, one) for one in (READ, WRITE, CREATE)]
+USES = [(TOPIC, "shop.holdfast-", PREFIXED, operation) for operation in (READ, WRITE, CREATE)]
 REMOVES = [(TOPIC, "shop.holdfast-", PREFIXED, DELETE)]
 ACLS = {
     "app": [*SEES, *USES, *REMOVES, (GROUP, "shop.", PREFIXED, READ), (GROUP, "shop.holdfast-", PREFIXED, DELETE)],
@@ -41,9 +41,9 @@ ACLS = {
 def pem(tmp_path_factory):
     folder = tmp_path_factory.mktemp("kafka")
     file = certificate(folder)
-    alone = subprocess.run(["openssl", "x509", "-in", file], check=True, capture_output=True, text=True).stdout
-    (folder / "ca.pem").write_text(alone)
-    return folder, file, alone
+    public_pem = subprocess.run(["openssl", "x509", "-in", file], check=True, capture_output=True, text=True).stdout
+    (folder / "ca.pem").write_text(public_pem)
+    return folder, file, public_pem
 
 
 @pytest.fixture(scope="module")
@@ -72,15 +72,17 @@ def broker(pem):
     with node(folder, NODE, settings, "--add-scram", f"SCRAM-SHA-512=[name=app,password={PASSWORD}]"):
         until(lambda: asked(NODE, metadata.MetadataRequest[9](topics=[])).brokers, "the broker is up")
         create("orders", "holdfast-events")
-        rules = [(*rule[:3], f"User:{user}", "*", rule[3], ALLOW) for user, own in ACLS.items() for rule in own]
+        rules = [
+            (*rule[:3], f"User:{user}", "*", rule[3], ALLOW) for user, user_rules in ACLS.items() for rule in user_rules
+        ]
         asked(NODE, admin.CreateAclsRequest[2](creations=rules))
         yield
 
 
 @pytest.fixture
 def store(broker, tmp_path):
-    with stores(tmp_path, [NODE]) as made:
-        yield made
+    with stores(tmp_path, [NODE]) as factory:
+        yield factory
     until(lambda: topics() - {"__consumer_offsets"} == {"orders", "holdfast-events"}, "only the team's topics are left")
 
 
@@ -90,15 +92,15 @@ def create(*names):
 
 
 def topics():
-    return {one.name for one in asked(NODE, metadata.MetadataRequest[9](topics=None)).topics}
+    return {topic.name for topic in asked(NODE, metadata.MetadataRequest[9](topics=None)).topics}
 
 
 def groups():
-    return {one.group_id for one in asked(NODE, admin.ListGroupsRequest[2]()).groups}
+    return {group.group_id for group in asked(NODE, admin.ListGroupsRequest[2]()).groups}
 
 
-def test_no_topic_is_created_by_a_look_a_reader_or_a_late_write(store):
-    """First, while there is no offsets topic."""
+def test_queries_consumers_and_late_writes_create_no_topic(store):
+    """This must run first, while there is no offsets topic."""
     with raises_explained(Unknown, headline="no topic typo", remedy="`topics`"):
         store(topics=["typo"]).try_out()
     kafka = store(topics=["orders"])
@@ -107,7 +109,7 @@ def test_no_topic_is_created_by_a_look_a_reader_or_a_late_write(store):
     traffic = kafka.write()
     sent = traffic.run.next_ok()
     run = reader(kafka, traffic)
-    assert [one[4] for one in run.next_ok().consumed] == [sent.position]
+    assert [event[4] for event in run.next_ok().consumed] == [sent.position]
     end(kafka)
     until(lambda: not traffic.run.attempt().ok, "the topic is gone")
     assert [traffic.run.attempt().outcome, run.attempt().outcome] == ["fail", "fail"]
@@ -119,33 +121,37 @@ def test_an_account_with_a_prefix_writes_in_order_and_reads_back(store, mechanis
     kafka = store(**APP, mechanism=mechanism)
     traffic = kafka.write()
     sent = [traffic.run.next_ok(), *traffic.run.overlapping(30)]
-    assert [one.position for one in sent] == list(range(31))
+    assert [attempt.position for attempt in sent] == list(range(31))
     key, led = next(iter(kafka.leaderships(Deadline(1)).items()))
-    assert {(one.key, one.answered_by, int(one.timeline, 16)) for one in sent} == {(key, led.leader.ip, led.term)}
+    assert {(attempt.key, attempt.answered_by, int(attempt.timeline, 16)) for attempt in sent} == {
+        (key, led.leader.ip, led.term)
+    }
     (place,) = kafka.read_places(traffic)
-    assert [(row.key, row.checksum) for row in place.read()] == [((one.probe, one.seq), one.checksum) for one in sent]
-    assert "kafka-not-visible" in [one.rule.code for one in kafka.other_risks()]
+    assert [(row.key, row.checksum) for row in place.read()] == [
+        ((attempt.probe, attempt.seq), attempt.checksum) for attempt in sent
+    ]
+    assert "kafka-not-visible" in [finding.rule.code for finding in kafka.other_risks()]
     end(kafka)
 
 
-def test_a_topic_that_has_gone_is_a_loss_of_all_that_it_had(store):
+def test_a_deleted_topic_counts_as_the_loss_of_all_its_messages(store):
     kafka = store()
     traffic = kafka.write()
     sent = [traffic.run.next_ok(), *traffic.run.overlapping(4)]
-    assert not kafka._is_gone()
-    asked(NODE, admin.DeleteTopicsRequest[5](topic_names=[kafka._own], timeout_ms=30_000))
+    assert not kafka._is_test_topic_gone()
+    asked(NODE, admin.DeleteTopicsRequest[5](topic_names=[kafka._test_topic], timeout_ms=30_000))
     until(lambda: not traffic.run.attempt().ok, "the topic is gone")
     kafka.await_return(None)  # at once, though the store is not complete
     assert kafka.unsettled(Deadline(1))
     verdict = compare(sent, kafka.read_places(traffic)[0].read(), "the topic", sent[-1].end)
     assert len(verdict.lost) == len(sent)
     traffic.running_probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
-    assert kafka.why_lost([verdict]) == ["no broker knows the topic any more"]
+    assert kafka.why_lost([verdict]) == ["the test topic no longer exists on any broker"]
     end(kafka)
 
 
 @pytest.mark.parametrize(("user", "commits"), [("app", True), ("watcher", False)])
-def test_a_reader_commits_in_a_group_of_its_own_where_it_may(store, user, commits):
+def test_the_consumer_commits_in_its_own_group_if_the_acls_allow(store, user, commits):
     def team_commits():
         asked(NODE, metadata.FindCoordinatorRequest[2](key="shop.billing"))
         asked(NODE, consumer.OffsetCommitRequest[7](group_id="shop.billing", topics=[("orders", [(0, 0, -1, "")])]))
@@ -155,7 +161,7 @@ def test_a_reader_commits_in_a_group_of_its_own_where_it_may(store, user, commit
     kafka = store(**APP | {"user": user})
     traffic = kafka.write()
     traffic.run.next_ok()
-    assert kafka._group()[1] == commits, "the leader coordinates it"
+    assert kafka._choose_consumer_group()[1] == commits, "the leader coordinates it"
     run = reader(kafka, traffic)
     assert (len(run.next_ok().consumed), len(run.next_ok().consumed)) == (1, 0)
     assert [name.startswith("shop.holdfast-") for name in groups() - {"shop.billing"}] == [True] * commits
@@ -164,18 +170,18 @@ def test_a_reader_commits_in_a_group_of_its_own_where_it_may(store, user, commit
 
 
 @pytest.mark.parametrize(("acks", "position", "codes"), [(1, 0, []), (0, None, ["kafka-acks"])])
-def test_weak_acks_are_used_as_the_team_does(store, acks, position, codes):
+def test_the_producer_uses_the_weak_acks_of_the_profile(store, acks, position, codes):
     kafka = store(topics=["orders"], acks=acks)
     traffic = kafka.write()
     assert traffic.run.next_ok().position == position
     until(lambda: len(list(kafka.read_places(traffic)[0].read())) == 1, "the message is stored")
-    assert [one.rule.code for one in kafka.risks(Deadline(1))] == ["kafka-unflushed", *codes]
+    assert [finding.rule.code for finding in kafka.risks(Deadline(1))] == ["kafka-unflushed", *codes]
     end(kafka)
 
 
 def test_a_client_certificate_signs_in(store, pem):
-    _, file, alone = pem
-    store.cluster.secret("tls", crt=alone, key=Path(file).read_text().replace(alone, ""))
+    _, file, public_pem = pem
+    store.cluster.secret("tls", crt=public_pem, key=Path(file).read_text().replace(public_pem, ""))
     assert store(port=TLS, tls={"certificate": "tls/crt", "key": "tls/key"}).try_out() == []
 
 
@@ -183,26 +189,26 @@ def test_a_client_certificate_signs_in(store, pem):
     ("keys", "observation", "remedy"),
     [
         (APP | {"password": "passwords/wrong"}, "SASL_AUTHENTICATION_FAILED", "Correct `user`"),
-        (APP | {"mechanism": "SCRAM-SHA-256"}, "it offers .*SCRAM-SHA-512", "`mechanism`"),
-        (APP | {"port": OPEN}, "", "no SASL"),
-        ({"port": SASL}, "closes the connection", "TLS or SASL"),
-        ({"port": TLS}, "closes the connection", "TLS or SASL"),
-        ({"port": TLS, "tls": True}, "closes the connection", "`certificate`"),
-        ({"tls": True}, "closes the connection", "TLS or SASL"),
+        (APP | {"mechanism": "SCRAM-SHA-256"}, "the broker offers .*SCRAM-SHA-512", "`mechanism`"),
+        (APP | {"port": OPEN}, "", "does not use SASL"),
+        ({"port": SASL}, "closes the connection", "requires TLS.*requires SASL"),
+        ({"port": TLS}, "closes the connection", "requires TLS.*requires SASL"),
+        ({"port": TLS, "tls": True}, "closes the connection", r"`tls\.certificate`"),
+        ({"tls": True}, "closes the connection", "requires TLS.*requires SASL"),
         (APP | {"prefix": ""}, "lacks Read, Write, Delete", "`prefix`"),
         (APP | {"user": "hoarder"}, "lacks Delete", ""),
-        (APP | {"user": "blind"}, "not shown.*settings.*topic orders", ""),
-        (APP | {"topics": ["holdfast-events"]}, "not shown the topic holdfast-events", ""),
+        (APP | {"user": "blind"}, "may not read.*settings.*topic orders", ""),
+        (APP | {"topics": ["holdfast-events"]}, "may not describe the topic holdfast-events", ""),
     ],
 )
 @pytest.mark.parametrize("step", ["try_out", "write"])
-def test_an_obstacle_is_named_with_its_remedy_and_nothing_is_made(store, keys, observation, remedy, step):
+def test_denied_access_is_reported_with_a_remedy_and_creates_nothing(store, keys, observation, remedy, step):
     with raises_explained(AccessDenied, observation=observation, remedy=remedy) as denied:
         getattr(store(**keys), step)()
     assert PASSWORD not in str(denied.value)
 
 
-def test_a_broker_that_advertises_localhost_is_told_so(store):
+def test_a_broker_that_advertises_localhost_is_reported(store):
     with raises_explained(Unknown, headline=f"advertises localhost:{LOCAL}", remedy="`port`"):
         store(port=LOCAL).try_out()
 
@@ -211,22 +217,22 @@ def test_a_connection_is_renewed_before_its_session_ends(store, monkeypatch):
     kafka = store(**APP)
     run = kafka.write().run
     run.next_ok()
-    line = run._probe._lines[address(NODE), SASL]
-    before, later = line._streams, time.monotonic() + SESSION_S
+    connection = run._probe._connections[address(NODE), SASL]
+    before, later = connection._streams, time.monotonic() + SESSION_S
     monkeypatch.setattr(queries, "time", SimpleNamespace(monotonic=lambda: later))
     assert run.attempt().ok
-    assert line._streams is not before
+    assert connection._streams is not before
     end(kafka)
 
 
 def test_brokers_that_advertise_addresses_need_a_service(store):
     kafka = store(service="")
-    with raises_explained(Unknown, remedy="key `service`"):
+    with raises_explained(Unknown, remedy="Set `service`"):
         kafka.write()
     end(kafka)
 
 
-def test_what_a_killed_run_has_left_is_removed_and_nothing_else(store):
+def test_only_the_topic_of_a_killed_run_is_removed(store):
     store(topics=["orders"]).write()
     (left,) = topics() - {"orders", "holdfast-events", "__consumer_offsets"}
     assert left.endswith(".replica"), "which MirrorMaker skips"
@@ -235,7 +241,7 @@ def test_what_a_killed_run_has_left_is_removed_and_nothing_else(store):
     assert later.remove_own_data() == f"the topics {left}"
 
 
-def test_the_first_record_tells_a_teams_topic_from_holdfasts(store):
+def test_the_first_record_distinguishes_a_test_topic_from_an_application_topic(store):
     ours, theirs = "holdfast-killed-abcdef.replica", "holdfast-orders-202612.replica"
     settings = [("cleanup.policy", "delete"), ("compression.type", "producer")]
     asked(NODE, admin.CreateTopicsRequest[5](topics=[(name, 1, 1, [], settings) for name in (ours, theirs)]))
@@ -258,9 +264,9 @@ def produce(topic, value):
     return not asked(NODE, request).responses[0].partition_responses[0].error_code
 
 
-def test_the_observer_has_all_that_the_client_needs(store, tmp_path):
-    question = {"hosts": [address(NODE)], "port": OPEN, "login": {"user": "", "tls": None}, "topics": ["orders"]}
+def test_the_client_works_with_only_the_files_of_the_observer_pod(store, tmp_path):
+    request = {"hosts": [address(NODE)], "port": OPEN, "login": {"user": "", "tls": None}, "topics": ["orders"]}
     code = f"import asyncio, json, holdfast.stores.kafka.probe, {queries.__name__} as q\n"
-    code += f"print(json.dumps(asyncio.run(q.QUERIES['look']({question!r}, 30))))"
-    (told,) = json.loads(output_in_pod(tmp_path / "pod", "-c", code, profiles=[store().system.profile]))["each"]
-    assert len(told["topics"]["orders"]) == 2
+    code += f"print(json.dumps(asyncio.run(q.QUERIES['look']({request!r}, 30))))"
+    (response,) = json.loads(output_in_pod(tmp_path / "pod", "-c", code, profiles=[store().system.profile]))["each"]
+    assert len(response["topics"]["orders"]) == 2

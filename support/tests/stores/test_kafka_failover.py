@@ -1,4 +1,4 @@
-"""Two real brokers and a separate controller that deletes no topic: a takeover, and a loss with its cause."""
+"""Failover and message loss with two real brokers, and a dedicated controller that has topic deletion disabled."""
 
 import signal
 from contextlib import ExitStack
@@ -26,7 +26,9 @@ def nodes(tmp_path_factory):
     with ExitStack() as stack:
         settings = {CONTROLLER: roles(CONTROLLER, "controller", CONTROLLER) | {"delete.topic.enable": "false"}}
         settings |= {number: roles(number, "broker", CONTROLLER) for number in (FIRST, SECOND)}
-        processes = {number: stack.enter_context(node(folder, number, own)) for number, own in settings.items()}
+        processes = {
+            number: stack.enter_context(node(folder, number, properties)) for number, properties in settings.items()
+        }
         for number in (FIRST, SECOND):
             until(lambda n=number: len(asked(n, metadata.MetadataRequest[9](topics=[])).brokers) == 2, "two brokers")
         unclean = [("unclean.leader.election.enable", "true"), ("min.insync.replicas", "1")]
@@ -38,69 +40,71 @@ def nodes(tmp_path_factory):
 
 @pytest.fixture
 def store(nodes, tmp_path):
-    with stores(tmp_path, [FIRST, SECOND]) as made:
-        yield made
+    with stores(tmp_path, [FIRST, SECOND]) as factory:
+        yield factory
 
 
-def test_where_topics_cannot_be_deleted_none_is_made(store):
+def test_no_topic_is_created_if_deletion_is_disabled(store):
     with raises_explained(AccessDenied, observation="TOPIC_DELETION_DISABLED", remedy=r"delete\.topic\.enable"):
         store().write()
-    assert [one.name for one in asked(FIRST, metadata.MetadataRequest[9](topics=None)).topics] == ["orders"]
+    assert [topic.name for topic in asked(FIRST, metadata.MetadataRequest[9](topics=None)).topics] == ["orders"]
 
 
 @pytest.mark.parametrize(
     ("numbers", "headline", "remedy"),
     [
-        ([FIRST, SECOND, CONTROLLER], "kafka-2 .*no broker", "`controllers`"),
+        ([FIRST, SECOND, CONTROLLER], "kafka-2 .*not a broker", "`controllers`"),
         ([FIRST], f"advertises {address(SECOND)}", "`port`"),
     ],
     ids=["a controller among the brokers", "a broker left out"],
 )
-def test_a_profile_that_does_not_fit_the_brokers_is_told_so(nodes, tmp_path, numbers, headline, remedy):
+def test_a_profile_that_does_not_match_the_brokers_is_reported(nodes, tmp_path, numbers, headline, remedy):
     with stores(tmp_path, numbers) as store, raises_explained(Unknown, headline=headline, remedy=remedy):
         store().try_out()
 
 
-def test_a_website_loses_the_leader_of_its_own_topic(store, monkeypatch):
+def test_a_website_test_targets_the_leader_of_an_application_topic(store, monkeypatch):
     kafka = store()
     monkeypatch.setattr(type(kafka.system), "is_website", True)
-    assert kafka._settings().victim == FIRST
+    assert kafka._fetch_settings().victim == FIRST
 
 
-def test_what_only_the_leader_had_is_lost_with_it_and_the_cause_is_named(nodes, store, monkeypatch):
-    async def nothing(*_):
+def test_unreplicated_messages_are_lost_with_the_leader_and_the_cause_is_reported(nodes, store, monkeypatch):
+    async def skip_deletion(*_):
         pass
 
-    monkeypatch.setattr(queries, "_delete", nothing)  # the lab goes as a whole
+    monkeypatch.setattr(queries, "_delete_topics", skip_deletion)  # the brokers are discarded anyway
     kafka = store(acks=1)
-    assert [one.rule.code for one in kafka.risks(Deadline(1))] == [
+    assert [finding.rule.code for finding in kafka.risks(Deadline(1))] == [
         "kafka-min-insync-replicas",
         "kafka-acks",
         "kafka-unclean-election",
     ]
     assert "the quorum has only 1" in kafka.why_down()[0]
     traffic = kafka.write()
-    consumer, leader, copied = reader(kafka, traffic), kafka.leading_pod(), traffic.run.next_ok()
+    consumer, leader, replicated = reader(kafka, traffic), kafka.leading_pod(), traffic.run.next_ok()
     until(lambda: consumer.attempt().consumed, "the first message is on both brokers")
     kafka.write_beside(traffic, leader)
-    beside = traffic.running_probes.extra_runs.pop()
+    pinned_producer = traffic.running_probes.extra_runs.pop()
 
     nodes[SECOND].send_signal(signal.SIGSTOP)
-    alone = [traffic.run.next_ok() for _ in range(10)]
+    unreplicated = [traffic.run.next_ok() for _ in range(10)]
     nodes[FIRST].kill()
     nodes[FIRST].wait()
     nodes[SECOND].send_signal(signal.SIGCONT)
     after = traffic.run.next_ok()
 
-    assert (copied.answered_by, after.answered_by) == (address(FIRST), address(SECOND))
-    assert after.timeline > copied.timeline
-    assert beside.attempt().outcome == "fail", "it follows to no other broker"
-    assert "orders-0: broker 31 is not in sync" in store(topics=[kafka._own]).unsettled(Deadline(1)), "though not named"
-    until(lambda: after.position in [one[4] for one in consumer.attempt().consumed], "the reader goes on")
+    assert (replicated.answered_by, after.answered_by) == (address(FIRST), address(SECOND))
+    assert after.timeline > replicated.timeline
+    assert pinned_producer.attempt().outcome == "fail", "it follows to no other broker"
+    assert "orders-0: broker 31 is not in sync" in store(topics=[kafka._test_topic]).unsettled(Deadline(1)), (
+        "though not named"
+    )
+    until(lambda: after.position in [event[4] for event in consumer.attempt().consumed], "the reader goes on")
     verdict = compare(traffic.run.attempts(), kafka.read_places(traffic)[0].read(), "the topic", after.start)
-    assert f"direct-{alone[-1].seq:06d}" in verdict.lost
+    assert f"direct-{unreplicated[-1].seq:06d}" in verdict.lost
     assert not verdict.phantom
     traffic.running_probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
     (cause,) = kafka.why_lost([verdict])
     assert cause.startswith("a replica that was behind has taken over: kafka-1 lacked offsets")
-    assert cause.endswith(f"to {alone[-1].position}, which kafka-0 had confirmed with acks=1")
+    assert cause.endswith(f"to {unreplicated[-1].position}, which kafka-0 had confirmed with acks=1")

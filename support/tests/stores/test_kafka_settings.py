@@ -1,4 +1,4 @@
-"""Kafka without a server: its profile, the findings of its settings, who leads, and what a failed write is called."""
+"""Kafka without a server: profile keys, findings, partition leaders, and the outcomes of failed writes."""
 
 import asyncio
 from types import SimpleNamespace
@@ -38,7 +38,7 @@ def settings(*topics, **changes):
 
 
 @pytest.mark.parametrize(
-    ("seen", "codes"),
+    ("kafka_settings", "codes"),
     [
         (settings(), []),
         (settings(topic(1, 2, "true")), ["kafka-one-replica"]),
@@ -57,14 +57,14 @@ def settings(*topics, **changes):
         (settings(voters=[]), ["kafka-not-visible"]),
     ],
 )
-def test_each_unsafe_setting_is_one_finding(seen, codes):
-    found = [
-        *rules.detect_message_loss(seen),
-        *rules.detect_blocked_producers(seen),
-        *rules.detect_blocked_consumers(seen),
-        *rules.detect_hidden_settings(seen),
+def test_each_unsafe_setting_is_one_finding(kafka_settings, codes):
+    findings = [
+        *rules.detect_message_loss(kafka_settings),
+        *rules.detect_blocked_producers(kafka_settings),
+        *rules.detect_blocked_consumers(kafka_settings),
+        *rules.detect_hidden_settings(kafka_settings),
     ]
-    assert [one.rule.code for one in found] == codes
+    assert [finding.rule.code for finding in findings] == codes
 
 
 @pytest.mark.parametrize(
@@ -77,10 +77,10 @@ def test_each_unsafe_setting_is_one_finding(seen, codes):
         ([topic(1, 2)], [0], ("2", "false", NEVER)),
     ],
 )
-def test_the_own_topic_is_as_weak_as_the_weakest_and_led_by_the_controller(topics, replicas, copied):
-    seen = settings(*topics)
-    assert seen.own_replicas() == replicas
-    assert tuple(seen.own_configs()[key] for key in (MIN_ISR, UNCLEAN, "flush.messages")) == copied
+def test_the_test_topic_copies_the_weakest_settings_and_is_led_by_the_controller(topics, replicas, copied):
+    kafka_settings = settings(*topics)
+    assert kafka_settings.own_replicas() == replicas
+    assert tuple(kafka_settings.own_configs()[key] for key in (MIN_ISR, UNCLEAN, "flush.messages")) == copied
 
 
 @pytest.mark.parametrize(
@@ -91,38 +91,46 @@ def test_an_advertised_address_names_one_pod_or_none(host, pod):
     assert getattr(pod_behind(host, PODS), "name", None) == pod
 
 
-def told(*leaders, epoch=1, isr=(0, 1, 2), brokers=(0, 1, 2)):
-    partitions = [{"leader": one, "epoch": epoch, "replicas": [0, 1, 2], "isr": isr} for one in leaders]
+def broker_metadata(*leaders, epoch=1, isr=(0, 1, 2), brokers=(0, 1, 2)):
+    partitions = [{"leader": leader, "epoch": epoch, "replicas": [0, 1, 2], "isr": isr} for leader in leaders]
     return {"brokers": [(node, "", 0) for node in brokers], "topics": {"orders": partitions}}
 
 
-def led(*answers):
+def leaderships(*answers):
     names = [pod.name for pod in PODS]
     silent = {name: f"{name} is silent" for name in names[len(answers) :]}
     return View(PODS, dict(zip(names, answers, strict=False)), silent, dict(enumerate(names))).leaderships(["orders"])
 
 
-def test_of_many_partitions_one_is_told_for_each_leader():
-    assert list(led(*[told(*[0, 0, 1, 2] * 500)] * 3)) == ["orders-0", "orders-2", "orders-3"]
-    assert 1 < len(led(*[told(*[0] * 500, isr=[0, 1])] * 3)) < 10
+def test_one_partition_is_sampled_for_each_leader():
+    assert list(leaderships(*[broker_metadata(*[0, 0, 1, 2] * 500)] * 3)) == ["orders-0", "orders-2", "orders-3"]
+    assert 1 < len(leaderships(*[broker_metadata(*[0] * 500, isr=[0, 1])] * 3)) < 10
 
 
-def test_a_broker_that_is_cut_off_does_not_lead_by_its_own_word():
-    (seen,) = led(told(0), *[told(1, epoch=2, isr=[1, 2], brokers=[1, 2])] * 2).values()
-    assert (seen.leader.name, seen.term, seen.disputes) == ("kafka-1", 2, ["kafka-0 does not know that kafka-1 leads"])
-    assert seen.gaps == ["kafka-0 is fenced or not registered", "kafka-0 is not in sync"]
+def test_an_isolated_broker_that_claims_to_lead_is_overruled():
+    (state,) = leaderships(broker_metadata(0), *[broker_metadata(1, epoch=2, isr=[1, 2], brokers=[1, 2])] * 2).values()
+    assert (state.leader.name, state.term, state.disputes) == (
+        "kafka-1",
+        2,
+        ["kafka-0 does not know that kafka-1 leads"],
+    )
+    assert state.gaps == ["kafka-0 is fenced or not registered", "kafka-0 is not in sync"]
 
 
 @pytest.mark.parametrize(
     ("answers", "dispute"),
-    [([told(2)] * 2, "its leader kafka-2 does not answer"), ([told(-1)], "no leader"), ([], "no broker tells")],
+    [
+        ([broker_metadata(2)] * 2, "its leader kafka-2 does not respond"),
+        ([broker_metadata(-1)], "no leader"),
+        ([], "no broker reports"),
+    ],
 )
-def test_a_partition_without_a_leader_that_answers_is_disputed(answers, dispute):
-    assert led(*answers)["orders-0"].disputes[0].startswith(dispute)
+def test_a_partition_without_a_responding_leader_is_disputed(answers, dispute):
+    assert leaderships(*answers)["orders-0"].disputes[0].startswith(dispute)
 
 
 @pytest.mark.parametrize(
-    ("trouble", "outcome"),
+    ("error", "outcome"),
     [
         (queries.Refused(19), "fail"),
         (queries.Refused(20), "info"),
@@ -131,13 +139,13 @@ def test_a_partition_without_a_leader_that_answers_is_disputed(answers, dispute)
     ],
     ids=["too few replicas", "too few after the append", "no longer the leader", "no answer"],
 )
-def test_a_write_has_failed_only_if_it_cannot_have_been_appended(trouble, outcome):
-    assert written_with(trouble).outcome == outcome
+def test_a_write_has_failed_only_if_it_cannot_have_been_appended(error, outcome):
+    assert result_of_failed_write(error).outcome == outcome
 
 
 def test_a_quota_is_named_where_it_makes_a_write_time_out():
-    told = [written_with(TimeoutError(), seconds).error for seconds in (0, 8)]
-    assert told == ["time is over", "throttled by a quota"]
+    errors = [result_of_failed_write(TimeoutError(), seconds).error for seconds in (0, 8)]
+    assert errors == ["timed out", "throttled by a quota"]
 
 
 def test_a_slow_poll_fails_no_other_attempt_unless_the_last_one_has_failed():
@@ -150,10 +158,10 @@ def test_a_slow_poll_fails_no_other_attempt_unless_the_last_one_has_failed():
         return answer
 
     async def two_at_once():
-        return [(one.outcome, len(one.consumed)) for one in await asyncio.gather(*map(reader.attempt, (0, 1)))]
+        return [(result.outcome, len(result.consumed)) for result in await asyncio.gather(*map(reader.attempt, (0, 1)))]
 
-    way = {"login": {}, "topic": "t", "key": "t-0", "suffixes": {}, "port": 0, "brokers": [], "group": ""}
-    reader = probe.PROBE({"name": "reader", "rate": 5, "ledger": "l", **way})
+    spec = {"login": {}, "topic": "t", "key": "t-0", "suffixes": {}, "port": 0, "brokers": [], "group": ""}
+    reader = probe.PROBE({"name": "reader", "rate": 5, "ledger": "l", **spec})
     reader._poll = poll
     assert [asyncio.run(two_at_once()) for _ in range(4)] == [
         [("ok", 1), ("ok", 0)],
@@ -163,30 +171,37 @@ def test_a_slow_poll_fails_no_other_attempt_unless_the_last_one_has_failed():
     ]
 
 
-def written_with(trouble, throttled_s=0):
+def result_of_failed_write(error, throttled_s=0):
     async def ask(_):
-        raise trouble
+        raise error
 
     async def to_leader():
-        return SimpleNamespace(ask=ask, throttled_s=throttled_s), probe.Leader(0, "", 0)
+        connection = queries.Line({}, "", 0)
+        connection.ask = ask
+        connection.throttled_s = throttled_s
+        return connection, probe.Leader(0, "", 0)
 
-    way = {"login": {}, "topic": "t", "key": "t-0", "suffixes": {}, "port": 0, "brokers": [], "acks": "all"}
-    producer = probe.PROBE({"name": "direct", "rate": 20, "ledger": "l", **way})
-    producer._to_leader = to_leader
+    spec = {"login": {}, "topic": "t", "key": "t-0", "suffixes": {}, "port": 0, "brokers": [], "acks": "all"}
+    producer = probe.PROBE({"name": "direct", "rate": 20, "ledger": "l", **spec})
+    producer._connect_to_leader = to_leader
     return asyncio.run(producer.attempt(0))
 
 
 @pytest.mark.parametrize(("given", "acks"), [(-1, "all"), ("all", "all"), (1, "1"), ("0", "0")])
-def test_acks_are_written_as_in_a_producer(given, acks):
+def test_acks_accepts_the_same_values_as_a_producer(given, acks):
     assert KafkaSection.model_validate({"statefulset": "kafka", "acks": given}).acks == acks
 
 
 @pytest.mark.parametrize(
-    ("keys", "told"),
-    [({"acks": 2}, "acks"), ({"user": "app"}, "both user and password"), ({"topics": ["a b"]}, "no topic's name")],
+    ("keys", "message"),
+    [
+        ({"acks": 2}, "acks"),
+        ({"user": "app"}, "both `user` and `password`"),
+        ({"topics": ["a b"]}, "not a valid topic name"),
+    ],
 )
-def test_a_wrong_entry_is_refused(keys, told):
-    with pytest.raises(ValidationError, match=told):
+def test_a_wrong_entry_is_refused(keys, message):
+    with pytest.raises(ValidationError, match=message):
         KafkaSection.model_validate({"statefulset": "kafka", **keys})
 
 

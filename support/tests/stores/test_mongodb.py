@@ -1,4 +1,4 @@
-"""MongoDB without a server: its profile, what a write concern is worth, and what replies mean."""
+"""MongoDB without a server: profile keys, the safety of write concerns, and the meaning of replies."""
 
 from dataclasses import replace
 from types import SimpleNamespace
@@ -31,33 +31,33 @@ def section(**keys):
     ("given", "meant"),
     [("majority", MAJORITY), (2, {"w": 2}), ("2", {"w": 2}), ({"w": 1, "j": True}, {"w": 1, "j": True})],
 )
-def test_a_write_concern_may_be_its_w_alone(given, meant):
+def test_a_plain_value_is_short_for_w(given, meant):
     assert section(write_concern=given).write_concern.model_dump(exclude_none=True) == meant
 
 
 @pytest.mark.parametrize(
-    ("keys", "told"),
+    ("keys", "message"),
     [
         ({"write_concern": 0}, "nothing is ever confirmed"),
         ({"write_concern": -1}, "a number of members"),
         ({"write_concern": True}, "a number of members"),
-        ({"database": "local"}, "MongoDB's own database"),
-        ({"account": {"secret": "mongo/password"}}, "name one of user, user_from"),
+        ({"database": "local"}, "MongoDB system database"),
+        ({"account": {"secret": "mongo/password"}}, "set exactly one of `user` and `user_from`"),
     ],
 )
-def test_a_wrong_entry_is_refused_with_the_reason(keys, told):
-    with pytest.raises(ValidationError, match=told):
+def test_a_wrong_entry_is_refused_with_the_reason(keys, message):
+    with pytest.raises(ValidationError, match=message):
         section(**keys)
 
 
-def test_only_a_server_alone_is_reached_through_its_service():
+def test_only_a_standalone_server_is_reached_through_its_service():
     alone, three = section(service="mongo:27018"), section(service="mongo", replicas=3)
     assert (alone.way_in, alone.service_port, alone.switchover) == ("mongo", 27018, False)
     assert (three.way_in, three.switchover) == ("", True)
 
 
 @pytest.mark.parametrize(
-    ("members", "concern", "found"),
+    ("members", "concern", "expected_rules"),
     [
         ([DATA] * 3, MAJORITY, []),
         ([DATA] * 3, {"w": 1}, [WEAK]),
@@ -80,34 +80,36 @@ def test_only_a_server_alone_is_reached_through_its_service():
         ([], {"w": 1}, [UNSYNCED]),
     ],
 )
-def test_what_a_write_concern_is_worth(members, concern, found):
-    config = {"members": [{"_id": number, **own} for number, own in enumerate(members)]}
-    for one in (Durability(config, {}, concern), Durability(config, {"defaultWriteConcern": concern}, {})):
-        assert [finding.rule for finding in (*rules.detect_write_loss(one), *rules.detect_stalls(one))] == found
+def test_findings_depend_on_the_write_concern_and_the_members(members, concern, expected_rules):
+    config = {"members": [{"_id": number, **options} for number, options in enumerate(members)]}
+    for durability in (Durability(config, {}, concern), Durability(config, {"defaultWriteConcern": concern}, {})):
+        assert [
+            finding.rule for finding in (*rules.detect_write_loss(durability), *rules.detect_stalls(durability))
+        ] == expected_rules
 
 
-def test_the_application_s_concern_counts_before_the_server_s():
+def test_the_profile_write_concern_overrides_the_server_default():
     config = {"members": [DATA] * 3}
     (finding,) = rules.detect_write_loss(Durability(config, {"defaultWriteConcern": MAJORITY}, {"w": 1}))
     assert "{w: 1} (from the profile)" in finding
     assert not list(rules.detect_write_loss(Durability(config, {"defaultWriteConcern": {"w": 1}}, MAJORITY)))
 
 
-def test_a_weak_default_is_told_beside_a_safe_application():
+def test_a_weak_default_is_reported_even_if_the_profile_concern_is_safe():
     config = {"members": [DATA] * 3}
-    assert [one.rule for one in rules.detect_weak_default(Durability(config, {"ok": 1}, MAJORITY))] == [
+    assert [finding.rule for finding in rules.detect_weak_default(Durability(config, {"ok": 1}, MAJORITY))] == [
         rules.WEAK_DEFAULT
     ]
     assert not list(rules.detect_weak_default(Durability(config, {"ok": 1, "defaultWriteConcern": MAJORITY}, MAJORITY)))
 
 
-@pytest.mark.parametrize(("fills_in", "found"), [(True, []), (False, [WEAK])])
-def test_the_journal_alone_gets_the_default_s_w_where_the_server_fills_that_in(fills_in, found):
+@pytest.mark.parametrize(("fills_in", "expected_rules"), [(True, []), (False, [WEAK])])
+def test_a_concern_with_only_j_inherits_the_default_w_on_newer_servers(fills_in, expected_rules):
     durability = Durability({"members": [DATA] * 3}, {"defaultWriteConcern": MAJORITY}, {"j": True}, fills_in)
-    assert [one.rule for one in rules.detect_write_loss(durability)] == found
+    assert [finding.rule for finding in rules.detect_write_loss(durability)] == expected_rules
 
 
-def test_a_server_that_is_too_old_for_the_client_is_refused_and_not_called_silent():
+def test_a_server_that_is_too_old_is_rejected_and_not_reported_as_down():
     error = "Server at 10.0.0.1:27017 reports wire version 8, but this version of PyMongo requires at least 9"
     observer = SimpleNamespace(ask_store=lambda *_, **__: {"members": [{"error": error, "code": 0}]})
     pods = [replace(member("a").pod, ip="10.0.0.1")]
@@ -134,7 +136,7 @@ def test_a_majority_without_its_journal_is_a_risk_unless_the_application_asks_fo
         ({"ok": 0, "code": 10107}, "fail"),
     ],
 )
-def test_only_a_clean_reply_confirms_and_only_a_secondary_s_refuses(reply, outcome):
+def test_only_a_clean_reply_is_ok_and_only_not_primary_is_a_definite_failure(reply, outcome):
     assert result_of(reply, "mongo-0").outcome == outcome
 
 
@@ -162,21 +164,21 @@ def member(name, *, leads=False, term=2, second=100, priority=1, source="a", pri
 
 
 @pytest.mark.parametrize(
-    ("other", "told"),
+    ("other", "message"),
     [
         ({"second": 90}, ""),
-        ({"second": 70}, "b is behind, by 30 s"),
-        ({"term": 1}, "b is behind"),
+        ({"second": 70}, "b is 30 s behind the primary"),
+        ({"term": 1}, "b is 0 s behind"),
         ({"priority": 5}, "b has a higher priority"),
-        ({"primary": "c"}, "b takes c for the primary"),
+        ({"primary": "c"}, "b reports c as the primary"),
         ({"leads": True}, "more than one member is the primary"),
     ],
 )
-def test_what_keeps_a_set_from_being_settled(other, told):
-    seen = View([member("a", leads=True), member("b", **other)], {}).leadership(2)
-    assert [one[: len(told)] for one in (*seen.disputes, *seen.gaps)] == ([told] if told else [])
+def test_lag_priority_and_disputed_primaries_make_a_set_unhealthy(other, message):
+    state = View([member("a", leads=True), member("b", **other)], {}).leadership(2)
+    assert [problem[: len(message)] for problem in (*state.disputes, *state.gaps)] == ([message] if message else [])
 
 
-def test_a_secondary_that_copies_another_is_found():
+def test_chained_replication_is_reported():
     (finding,) = View([member("a", leads=True), member("b"), member("c", source="b")], {}).chains()
-    assert finding.startswith("c copies the secondary b")
+    assert finding.startswith("c syncs from the secondary b")

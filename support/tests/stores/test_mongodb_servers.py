@@ -1,4 +1,4 @@
-"""MongoDB against real servers: who leads, what the writer is told, what is lost, and who is kept out."""
+"""MongoDB against real servers: elections, write outcomes, data loss and denied access."""
 
 import asyncio
 from signal import SIGCONT, SIGKILL, SIGSTOP
@@ -25,28 +25,28 @@ THREE, NOW = (0, 1, 2), Deadline(1)
 
 @pytest.fixture
 def mongo(tmp_path):
-    with lab(tmp_path) as made:
-        yield made
+    with lab(tmp_path) as servers:
+        yield servers
 
 
 @pytest.fixture(scope="module")
 def three(tmp_path_factory):
     """A safe replica set with passwords. The first member leads after every test."""
-    with lab(tmp_path_factory.mktemp("three")) as made:
-        made.options = ["--replSet", "rs", *made.key_file()]
-        made.start(THREE, *made.options)
-        made.found({number: {} for number in THREE}, users=True)
-        settled(made.store(THREE, "modest"))
-        yield made
+    with lab(tmp_path_factory.mktemp("three")) as servers:
+        servers.options = ["--replSet", "rs", *servers.key_file()]
+        servers.start(THREE, *servers.options)
+        servers.initiate_replica_set({number: {} for number in THREE}, users=True)
+        settled(servers.store(THREE, "modest"))
+        yield servers
 
 
 def attempts(store, count=1, within=20, only=None):
-    """The results of so many writes to the ledger `l`, through all members or through one."""
+    """Make `count` writes to the ledger `l`, and return their results. `only` pins the writer to one pod."""
     view = store.look()
-    hosts = {only.name: store.members.address(only)} if only else store._hosts(view, view.primary)
+    hosts = {only.name: store.members.address(only)} if only else store._writer_addresses(view, view.primary)
 
     async def write():
-        probe = probe_from({**store._writer(DIRECT, 1, "l", hosts).spec(), "within": within})
+        probe = probe_from({**store._writer_spec(DIRECT, 1, "l", hosts).spec(), "within": within})
         await probe.prepare()
         results = [await probe.attempt(seq) for seq in range(count)]
         probe.close()
@@ -65,13 +65,13 @@ def collections(mongo, number=0):
 
 
 def codes(findings):
-    return [one.rule for one in findings]
+    return [finding.rule for finding in findings]
 
 
 def test_a_safe_set_has_one_primary_and_no_finding(three):
     store = three.store(THREE, "modest")
-    seen = store.leadership(NOW)
-    assert (seen.leader.name, seen.copies, seen.disputes, seen.gaps) == ("mongo-0", 2, [], [])
+    state = store.leadership(NOW)
+    assert (state.leader.name, state.copies, state.disputes, state.gaps) == ("mongo-0", 2, [], [])
     assert (store.try_out(), store.risks(NOW), store.other_risks(), store.outage_risks()) == ([], [], [], [])
     assert three.store(THREE, "modest", write_concern={"j": True}).risks(NOW) == []
     assert "electionTimeoutMillis 3600" in str(store.takeover())
@@ -81,47 +81,52 @@ def test_a_safe_set_has_one_primary_and_no_finding(three):
 @pytest.mark.parametrize(
     ("user", "more", "observation", "remedy"),
     [
-        ("", {}, "not allow replSetGetStatus", "Name an account"),
-        ("", {"account": {"user": "root", "secret": "passwords/wrong"}}, "refuses the user root", ""),
+        ("", {}, "not allow anonymous users to run replSetGetStatus", "Set `account`"),
+        ("", {"account": {"user": "root", "secret": "passwords/wrong"}}, "rejects the user root", ""),
         ("application", {}, "", r'grantRolesToUser\("application", \[{role: "clusterMonitor"'),
         ("monitor", {}, "lacks createCollection, insert", 'role: "readWrite", db: "holdfast"'),
         ("modest", {"database": "shop"}, "database shop", ""),
     ],
     ids=["no account", "wrong password", "may not look", "may not write", "another database"],
 )
-def test_an_account_that_will_not_do_is_told_with_the_remedy(three, user, more, observation, remedy):
+def test_an_unsuitable_account_is_reported_with_a_remedy(three, user, more, observation, remedy):
     with raises_explained(AccessDenied, observation=observation, remedy=remedy) as denial:
         three.store(THREE, user, **more).try_out()
     assert "open-sesame" not in str(denial.value)
 
 
 @pytest.mark.parametrize("lacking", [0, 2], ids=["the primary", "a secondary"])
-def test_a_profile_that_lacks_a_member_is_told_so(three, lacking):
+def test_a_profile_that_omits_a_member_is_reported(three, lacking):
     with raises_explained(AccessDenied, observation=f"profile lacks: {three.host(lacking)}"):
-        three.store([one for one in THREE if one != lacking], "modest").try_out()
+        three.store([number for number in THREE if number != lacking], "modest").try_out()
 
 
 def test_the_observer_follows_a_step_down_and_leaves_nothing(three, tmp_path, monkeypatch):
-    """By an agent that has only the files of its pod, so without pymongo's native parts."""
+    """The agent has only the files of its pod, so it runs without PyMongo's native extensions."""
     store = three.store(THREE, "holdfast")
     world, leader = three.world, store.leading_pod()
     with observing(tmp_path, monkeypatch, [store.system.profile]) as (observer, ways):
-        ways.proxy = False  # this one passes on only JSON, and a journal is none
+        ways.proxy = False  # the fake proxy forwards only JSON, which a journal is not
         observer.ensure(Source(), 1)
         monkeypatch.setattr(store.system.observer, "start", observer.start)
         traffic = store.write()
         traffic.run.wait_confirmed(3, DIRECT, HUNG_S)
         assert collections(three) == [f"holdfast_{traffic.ledger}"]
         store.switchover(leader, "mongo-2", awaited=True).inject(None)
-        until(lambda: "mongo-2" in {one.answered_by for one in traffic.attempts(DIRECT) if one.ok}, "it follows")
+        until(
+            lambda: "mongo-2" in {attempt.answered_by for attempt in traffic.attempts(DIRECT) if attempt.ok},
+            "it follows",
+        )
         traffic.stop()
-    made = traffic.attempts(DIRECT)
-    terms = list(dict.fromkeys((one.answered_by, int(one.timeline, 16)) for one in made if one.ok))
+    all_attempts = traffic.attempts(DIRECT)
+    terms = list(
+        dict.fromkeys((attempt.answered_by, int(attempt.timeline, 16)) for attempt in all_attempts if attempt.ok)
+    )
     assert [name for name, _ in terms] == ["mongo-0", "mongo-2"]
     assert terms[0][1] < terms[1][1] == settled(store).leadership(NOW).term
     for pod in store.caught_up_members(world):
-        assert compare(made, store.stored(pod, traffic), pod.name).clean
-    assert not [one for one in world.clean_ups.run() if one.error]
+        assert compare(all_attempts, store.stored(pod, traffic), pod.name).clean
+    assert not [cleanup for cleanup in world.clean_ups.run() if cleanup.error]
     assert collections(three, 2) == []
     for number in (0, 1):
         three.admin(number, {"replSetFreeze": 0})
@@ -129,7 +134,7 @@ def test_the_observer_follows_a_step_down_and_leaves_nothing(three, tmp_path, mo
     settled(store)
 
 
-def test_a_step_down_is_skipped_where_the_account_may_not(three):
+def test_a_step_down_is_skipped_if_the_account_lacks_the_privilege(three):
     store = three.store(THREE, "modest")
     with pytest.raises(Skipped, match="clusterManager"):
         store.switchover(store.leading_pod(), "", awaited=False)
@@ -137,65 +142,65 @@ def test_a_step_down_is_skipped_where_the_account_may_not(three):
         store.demand_switchable()
 
 
-def test_a_password_with_a_newline_is_told_as_such(three):
+def test_a_trailing_newline_in_the_password_is_pointed_out(three):
     store = three.store(THREE, "modest")
     store.system.cluster.secret("passwords", right="open-sesame\n")
-    with raises_explained(AccessDenied, observation="refuses the user modest.*newline"):
+    with raises_explained(AccessDenied, observation="rejects the user modest.*newline"):
         store.try_out()
 
 
-def test_a_locked_primary_is_named_and_makes_no_collection_later(three, monkeypatch):
-    monkeypatch.setattr("holdfast.stores.mongodb.store._CREATE_MS", 200)
+def test_a_locked_primary_is_reported_and_creates_no_collection_later(three, monkeypatch):
+    monkeypatch.setattr("holdfast.stores.mongodb.store._CREATE_TIMEOUT_MS", 200)
     store = three.store(THREE, "modest")
     with three.client(0) as backup:
         backup.admin.command("fsync", lock=True)
         try:
-            assert store.unsettled(NOW) == ["mongo-0 is locked by fsyncLock, and takes no write"]
-            with pytest.raises(Unknown, match="refuses create"):
+            assert store.unsettled(NOW) == ["mongo-0 is locked by fsyncLock, and accepts no writes"]
+            with pytest.raises(Unknown, match="the command create failed"):
                 store.write()
         finally:
             backup.admin.command("fsyncUnlock")
     assert collections(three) == []
 
 
-def test_a_secondary_certainly_refuses_a_write(three):
+def test_a_write_to_a_secondary_is_a_definite_failure(three):
     store = three.store(THREE, "modest")
-    assert [one.outcome for one in attempts(store, only=store.followers()[0])] == ["fail"]
+    assert [result.outcome for result in attempts(store, only=store.followers()[0])] == ["fail"]
     assert collections(three) == []
 
 
 def test_only_collections_of_holdfast_are_removed(three):
-    own, others = (
+    test_collections, others = (
         ["holdfast_abc234-0a1b2c", "holdfast_nightly-0a1b2c"],
         ["holdfast_events-202701", "holdfast_orders-202612"],
     )
     with three.client(0) as client:
-        for name in (own[0], others[0]):
+        for name in (test_collections[0], others[0]):
             client.holdfast.create_collection(name)
-        client.holdfast[own[1]].insert_one({"note": "lg:nightly-0a1b2c:direct:000000:00000000"})
+        client.holdfast[test_collections[1]].insert_one({"note": "lg:nightly-0a1b2c:direct:000000:00000000"})
         client.holdfast[others[1]].insert_one({"note": "the team's"})
         store = three.store(THREE, "modest")
         store.system.left_data.ended_runs = ["abc234"]
-        assert ", ".join(own) in store.remove_own_data()
+        assert ", ".join(test_collections) in store.remove_own_data()
         assert (collections(three), store.remove_own_data()) == (others, "")
         client.drop_database("holdfast")
 
 
-def test_a_write_of_one_is_rolled_back_and_that_is_named(three):
+def test_a_w1_write_is_rolled_back_and_the_cause_is_reported(three):
     weak, safe = three.store(THREE, "modest", write_concern=1), three.store(THREE, "modest")
     assert codes(weak.risks(NOW)) == [rules.WEAK_CONCERN]
-    weak._before = weak._rollbacks()
+    weak._initial_rollback_ids = weak._fetch_rollback_ids()
     for number in (1, 2):
         three.signal(number, SIGKILL)
     weak.system.observer.within = safe.system.observer.within = 5
     leader = weak.leading_pod()
-    assert [one.outcome for one in attempts(weak, 2, only=leader)] == ["ok", "ok"]
+    assert [result.outcome for result in attempts(weak, 2, only=leader)] == ["ok", "ok"]
     (unmet,) = attempts(safe, within=6, only=leader)
     assert (unmet.outcome, len(stored(safe, leader))) == ("info", 3), "unconfirmed, and stored all the same"
     three.signal(0, SIGSTOP)
     three.start((1, 2), *three.options)
     three.elect(1)
-    assert "mongo-0 does not answer" in " ".join(weak.unsettled(NOW))
+    assert "mongo-0 does not respond" in " ".join(weak.unsettled(NOW))
     three.signal(0, SIGCONT)
     weak.system.observer.within = 20
     assert [stored(weak, pod) for pod in settled(weak).caught_up_members(three.world)] == [[], [], []]
@@ -207,14 +212,14 @@ def test_a_write_of_one_is_rolled_back_and_that_is_named(three):
 
 def test_an_arbiter_has_no_users_and_no_data_and_leaves_no_safe_write_concern(mongo):
     mongo.start(THREE, "--replSet", "rs", *mongo.key_file())
-    mongo.found({0: {}, 1: {}, 2: {"arbiterOnly": True}}, users=True)
+    mongo.initiate_replica_set({0: {}, 1: {}, 2: {"arbiterOnly": True}}, users=True)
     store = settled(mongo.store(THREE, "modest"))
     assert (store.holding, [pod.name for pod in store.followers()]) == (2, ["mongo-1"])
     assert (codes(store.risks(NOW)), store.why_down()) == ([rules.WEAK_CONCERN], [])
     mongo.admin(0, {"setDefaultRWConcern": 1, "defaultWriteConcern": {"w": "majority"}})
     store = mongo.store((0, 1), "modest")  # as where the arbiter is a workload of its own
     assert (store.try_out(), store.risks(NOW), codes(store.why_down())) == ([], [], [rules.NEEDS_EVERY_MEMBER])
-    assert [one.outcome for one in attempts(store)] == ["ok"]
+    assert [result.outcome for result in attempts(store)] == ["ok"]
     mongo.signal(1, SIGKILL)
     store.system.observer.within = 5
     (unmet,) = attempts(store, within=6)
@@ -224,9 +229,9 @@ def test_an_arbiter_has_no_users_and_no_data_and_leaves_no_safe_write_concern(mo
 def test_a_hidden_member_is_read_back_and_a_delayed_one_is_not(mongo):
     mongo.start(THREE, "--replSet", "rs")
     hidden = {"hidden": True, "priority": 0}
-    mongo.found({0: {}, 1: hidden, 2: {**hidden, "votes": 0, "secondaryDelaySecs": 3600}})
+    mongo.initiate_replica_set({0: {}, 1: hidden, 2: {**hidden, "votes": 0, "secondaryDelaySecs": 3600}})
     store = settled(mongo.store(THREE))
-    assert [one.outcome for one in attempts(store, 2)] == ["ok", "ok"]
+    assert [result.outcome for result in attempts(store, 2)] == ["ok", "ok"]
     read = {pod.name: len(stored(store, pod)) for pod in store.caught_up_members(mongo.world)}
     assert (read, store.holding) == ({"mongo-0": 2, "mongo-1": 2}, 2)
     assert codes(store.why_down()) == [rules.NEEDS_EVERY_MEMBER, rules.NO_ELECTION]
@@ -236,56 +241,56 @@ def test_a_hidden_member_is_read_back_and_a_delayed_one_is_not(mongo):
 
 def test_a_second_replica_set_of_the_same_name_is_a_dispute_and_a_risk(mongo):
     mongo.start((0, 1), "--replSet", "rs")
-    mongo.found({0: {}})
+    mongo.initiate_replica_set({0: {}})
     store = mongo.store((0, 1))
-    assert store.unsettled(NOW) == ["mongo-1 follows no primary: it is in no replica set yet"]
-    mongo.found({1: {}})
+    assert store.unsettled(NOW) == ["mongo-1 follows no primary: it is not in a replica set yet"]
+    mongo.initiate_replica_set({1: {}})
     assert codes(store.try_out()) == codes(store.risks(NOW)) == [rules.SECOND_SET]
 
 
-def test_a_server_beside_it_is_neither_a_member_nor_written_to(mongo):
+def test_an_unrelated_server_is_neither_a_member_nor_written_to(mongo):
     mongo.start((0, 1))
-    with raises_explained(AccessDenied, observation="without a replica set"):
+    with raises_explained(AccessDenied, observation="are standalone servers"):
         mongo.store((0, 1)).try_out()
     store = mongo.store([0])
     assert store.members.unreached(mongo.host(0), store.look()) == []
-    with raises_explained(AccessDenied, observation="none of its pods"):
+    with raises_explained(AccessDenied, observation="not one of this database's pods"):
         store.members.unreached(mongo.host(1), store.look())
     mongo.signal(1, SIGKILL)
     store.system.observer.within = 5
-    assert "does not answer" in store.members.unreached(mongo.host(1), store.look())[0]
+    assert "is unreachable" in store.members.unreached(mongo.host(1), store.look())[0]
 
 
-def test_a_server_alone_with_tls_and_a_client_certificate(mongo, tmp_path):
+def test_a_standalone_server_works_with_tls_and_a_client_certificate(mongo, tmp_path):
     pem = certificate(tmp_path)
     mongo.start([0], "--tlsMode", "requireTLS", "--tlsCertificateKeyFile", pem, "--tlsCAFile", pem)
-    with raises_explained(AccessDenied, remedy="set `tls`"):
+    with raises_explained(AccessDenied, remedy="Set `tls`"):
         mongo.store([0], observer=Patient(5)).try_out()
 
     def store(**entry):
-        made = mongo.store([0], tls={"certificate": "tls/pem", "key": "tls/pem"}, **entry)
-        made.system.cluster.secret("tls", pem=(tmp_path / "tls.pem").read_text())
-        return made
+        tls_store = mongo.store([0], tls={"certificate": "tls/pem", "key": "tls/pem"}, **entry)
+        tls_store.system.cluster.secret("tls", pem=(tmp_path / "tls.pem").read_text())
+        return tls_store
 
     assert codes(store().risks(NOW)) == [rules.NOT_JOURNALED]
     safe = store(write_concern={"w": 1, "j": True})
     assert (safe.try_out(), safe.risks(NOW), safe.other_risks(), safe.leadership(NOW).copies) == ([], [], [], 0)
-    assert [(one.outcome, one.answered_by) for one in attempts(safe)] == [("ok", "mongo-0")]
+    assert [(result.outcome, result.answered_by) for result in attempts(safe)] == [("ok", "mongo-0")]
     assert len(stored(safe, safe.leading_pod())) == 1
 
 
 def test_no_part_of_a_sharded_cluster_is_written_to(mongo):
     mongo.start([0], "--replSet", "rs", "--configsvr")
-    mongo.found({0: {}}, configsvr=True)
+    mongo.initiate_replica_set({0: {}}, configsvr=True)
     mongo.start([1], "--configdb", f"rs/{mongo.host(0)}", program="mongos")
-    for number, told in ((1, "is a mongos"), (0, "is a configsvr")):
-        with raises_explained(AccessDenied, observation=told, remedy="no sharded cluster"):
+    for number, message in ((1, "is a mongos"), (0, "is a configsvr")):
+        with raises_explained(AccessDenied, observation=message, remedy="but not sharding"):
             mongo.store([number]).write()
 
 
 def test_the_vote_of_a_deleted_arbiter_is_reported_until_it_is_removed(mongo):
     mongo.start((*THREE, 3), "--replSet", "rs")
-    mongo.found({0: {}, 1: {}, 2: {}, 3: {"arbiterOnly": True}})
+    mongo.initiate_replica_set({0: {}, 1: {}, 2: {}, 3: {"arbiterOnly": True}})
     mongo.admin(0, {"setDefaultRWConcern": 1, "defaultWriteConcern": {"w": "majority"}})
     store = settled(mongo.store(THREE))
     assert rules.VOTER_WITHOUT_POD not in codes(store.other_risks())

@@ -1,4 +1,4 @@
-"""What needs no MySQL server: the profile's entry, privileges, and the encryption of a password."""
+"""MySQL without a server: profile keys, privileges, and password encryption."""
 
 from __future__ import annotations
 
@@ -26,22 +26,22 @@ ENTRY = {"statefulset": "db", "service": "db", "replicas": 3, "account": {"secre
         ({"galera": True, "replicas": 1}, True, False),
     ],
 )
-def test_the_shape_decides_the_scenarios(keys: dict[str, Any], leader: bool, failover: bool) -> None:
+def test_the_topology_determines_has_leader_and_failover(keys: dict[str, Any], leader: bool, failover: bool) -> None:
     entry = MysqlSection.model_validate(ENTRY | keys)
     assert (entry.has_leader, bool(entry.failover)) == (leader, failover)
 
 
 @pytest.mark.parametrize(
-    ("keys", "told"),
+    ("keys", "message"),
     [
-        ({"galera": True, "failover_by": "an operator"}, "only one of galera, failover_by"),
+        ({"galera": True, "failover_by": "an operator"}, "only one of `galera` and `failover_by`"),
         ({"failover_by": "an operator", "replicas": 1}, "needs a replica"),
-        ({"service": ""}, "name the Service"),
+        ({"service": ""}, "set `service`"),
         ({"account": {"secret": "db/password", "database": "my shop"}}, "account.database"),
     ],
 )
-def test_an_entry_that_cannot_work_is_refused(keys: dict[str, Any], told: str) -> None:
-    with pytest.raises(ValueError, match=told):
+def test_an_entry_that_cannot_work_is_refused(keys: dict[str, Any], message: str) -> None:
+    with pytest.raises(ValueError, match=message):
         MysqlSection.model_validate(ENTRY | keys)
 
 
@@ -67,9 +67,11 @@ def test_privileges_are_read_from_the_grants(grants: list[str], lacking: list[st
 
 def test_members_with_the_same_setting_are_one_finding() -> None:
     flush = "innodb_flush_log_at_trx_commit"
-    members = [Member(f"db-{at}", {flush: value}, [], True, [], []) for at, value in enumerate("0201")]
-    found = rules.merge_members(one for member in members for one in rules.detect_unflushed(member, "DB-104"))
-    assert [one.line.partition(": ")[2] for one in found] == [
+    members = [Member(f"db-{number}", {flush: value}, [], True, [], []) for number, value in enumerate("0201")]
+    findings = rules.merge_members(
+        finding for member in members for finding in rules.detect_unflushed(member, "DB-104")
+    )
+    assert [finding.line.partition(": ")[2] for finding in findings] == [
         f"db-0, db-2 have {flush} = 0 (DB-104) [mysql-commits-not-flushed]",
         f"db-1 has {flush} = 2 (DB-104) [mysql-commits-not-flushed]",
     ]
@@ -77,14 +79,16 @@ def test_members_with_the_same_setting_are_one_finding() -> None:
 
 def test_a_primary_without_a_majority_is_not_online() -> None:
     group = [{"state": "ONLINE", "own": 1}, {"state": "UNREACHABLE", "own": 0}]
-    states = [Member("db-0", {}, [], True, [], [*group, {"state": one, "own": 0}]) for one in ("ONLINE", "UNREACHABLE")]
-    assert [one.group_state for one in states] == ["ONLINE", "without a majority"]
+    members = [
+        Member("db-0", {}, [], True, [], [*group, {"state": state, "own": 0}]) for state in ("ONLINE", "UNREACHABLE")
+    ]
+    assert [member.group_state for member in members] == ["ONLINE", "without a majority"]
 
 
 @pytest.mark.parametrize("password", [b"x", "ein längeres Passwort als das Salz".encode()], ids=["short", "long"])
 def test_a_password_is_encrypted_as_openssl_would(password: bytes) -> None:
     key, salt = rsa.generate_private_key(65537, 1024), bytes(range(1, 21))
-    sent = queries._encrypted(
+    sent = queries._encrypt_password(
         password, salt, key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
     )
     oaep = padding.OAEP(padding.MGF1(hashes.SHA1()), hashes.SHA1(), None)

@@ -58,27 +58,27 @@ def test_a_password_that_is_not_cached_is_sent_without_native_packages(
 ) -> None:
     store = lab.store()
     lab.do("FLUSH LOCAL PRIVILEGES", member=member)  # empties the cache, as a restart does
-    question = json.dumps(store.client.told(HOSTS[member]))
+    request = json.dumps(store.client.told(HOSTS[member]))
     code = "import json, sys; from holdfast.stores.mysql.queries import QUERIES as Q; "
     code += "print(Q['who'](json.loads(sys.argv[1]), 60))"
-    told = output_in_pod(tmp_path, "-c", code, question, profiles=[store.system.profile])
-    assert told == str({"server": f"orders-{member}:{lab.port}", "primary": not member})
+    output = output_in_pod(tmp_path, "-c", code, request, profiles=[store.system.profile])
+    assert output == str({"server": f"orders-{member}:{lab.port}", "primary": not member})
 
 
-def test_its_replica_gets_the_rows_and_its_settings_have_their_new_names(lab: Servers) -> None:
+def test_rows_are_replicated_and_semi_sync_settings_have_their_new_names(lab: Servers) -> None:
     world = lab.scenario(**OPERATED)
     store: Any = world.installation.database
     assert "rpl_semi_sync_source_enabled = OFF" in store.risks(None)[0]
     with lab.set(rpl_semi_sync_source_enabled=1, rpl_semi_sync_source_wait_no_replica=0):
-        assert any("rpl_semi_sync_source_wait_no_replica = OFF" in one for one in store.risks(None))
+        assert any("rpl_semi_sync_source_wait_no_replica = OFF" in risk for risk in store.risks(None))
     traffic = store.write()
     assert write(traffic) == ("ok", "orders-0")
     assert [len(store.stored(pod, traffic)) for pod in store.caught_up_members(world)] == [1, 1]
     end(world)
-    assert lab.traces() == []
+    assert lab.leftovers() == []
 
 
-def test_a_role_that_writes_through_read_only_is_refused(lab: Servers) -> None:
+def test_a_role_that_bypasses_read_only_is_rejected(lab: Servers) -> None:
     lab.do("CREATE ROLE mighty", "GRANT CONNECTION_ADMIN, BACKUP_ADMIN ON *.* TO mighty")
     lab.account("acting", OWN, "mighty")
     lab.do("SET DEFAULT ROLE mighty TO acting")
@@ -93,23 +93,23 @@ def test_an_account_with_a_quota_is_refused(lab: Servers) -> None:
         lab.store({"user": "metered"}, external={"host": HOSTS[0], "port": lab.port}).try_out()
 
 
-def test_certificates_are_shown_and_verified(lab: Servers) -> None:
+def test_client_and_server_certificates_are_verified(lab: Servers) -> None:
     lab.account("certified", OWN)
     lab.do("ALTER USER certified REQUIRE X509")
 
     def outside(**tls: str) -> Any:
         return lab.store({"user": "certified"}, external={"host": HOSTS[0], "port": lab.port}, tls=tls)
 
-    own = {"certificate": "tls/crt", "key": "tls/key"}
-    assert outside(authority="tls/ca", **own).try_out() == []
-    with raises_explained(AccessDenied, remedy="`tls`.*account demands"):
+    client_certificate = {"certificate": "tls/crt", "key": "tls/key"}
+    assert outside(authority="tls/ca", **client_certificate).try_out() == []
+    with raises_explained(AccessDenied, remedy="`tls`.*account requires"):
         outside(authority="tls/ca").try_out()
-    with raises_explained(AccessDenied, remedy="Name the CA"):
-        outside(authority="tls/other", **own).try_out()
+    with raises_explained(AccessDenied, remedy="to the server's CA"):
+        outside(authority="tls/other", **client_certificate).try_out()
 
 
 def test_the_primary_of_a_group_is_recognised(lab: Servers) -> None:
-    """The last with these servers, which stay a group."""
+    """This must run last, because the servers remain a group."""
     grouped = {"failover_by": "Group Replication"}
     places = [f"'127.0.0.1:{free_port('127.0.0.1')}'" for _ in lab.hosts]  # it takes only an interface's own address
     caught_up(lab)
@@ -141,4 +141,4 @@ def test_the_primary_of_a_group_is_recognised(lab: Servers) -> None:
     until(lambda: store.leading() == "orders-1", "the other is elected")
     assert (wrong_with(store), write(traffic)[0]) == (["orders-0 is OFFLINE in its group"], "fail")
     end(world)
-    assert lab.traces(1) == []
+    assert lab.leftovers(1) == []

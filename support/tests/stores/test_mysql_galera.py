@@ -1,4 +1,4 @@
-"""A real Galera cluster of three MariaDB servers, and a MariaDB that is alone."""
+"""A real Galera cluster of three MariaDB servers, and a standalone MariaDB."""
 
 from __future__ import annotations
 
@@ -52,11 +52,11 @@ def option(lab: Servers, member: int, text: str) -> None:
 
 @pytest.fixture
 def lab(trio: Servers) -> Servers:
-    until(lambda: not trio.store(galera=True).unsettled(Deadline(10)), "it is whole")
+    until(lambda: not trio.store(galera=True).unsettled(Deadline(10)), "the cluster is healthy")
     return trio
 
 
-def test_it_has_no_leader_and_a_profile_must_say_so(lab: Servers) -> None:
+def test_galera_has_no_leader_and_must_be_declared_in_the_profile(lab: Servers) -> None:
     store = lab.store(galera=True)
     assert (isinstance(store, LedStore), store.try_out(), codes(store)) == (False, [], [])
     with raises_explained(AccessDenied, remedy="Set `galera: true`"):
@@ -66,7 +66,7 @@ def test_it_has_no_leader_and_a_profile_must_say_so(lab: Servers) -> None:
 def test_ddl_that_is_not_replicated_is_refused(lab: Servers) -> None:
     with lab.set(2, wsrep_OSU_method="RSU"), pytest.raises(Refusal, match="orders-2 has wsrep_OSU_method = RSU"):
         lab.store(galera=True).write()
-    assert lab.traces() == []
+    assert lab.leftovers() == []
 
 
 def test_a_cluster_that_is_the_replica_of_another_is_refused(lab: Servers) -> None:
@@ -77,7 +77,7 @@ def test_a_cluster_that_is_the_replica_of_another_is_refused(lab: Servers) -> No
             lab.store(galera=True).write()
     finally:
         lab.do("STOP SLAVE", "RESET SLAVE ALL", member=1)
-    assert lab.traces() == []
+    assert lab.leftovers() == []
 
 
 def test_all_members_are_killed_only_if_something_starts_them_again(lab: Servers) -> None:
@@ -96,19 +96,19 @@ def test_a_member_that_is_cut_off_confirms_nothing(lab: Servers) -> None:
     assert (write(traffic), traffic.running_probes.extra_runs[0].attempt().outcome) == (("ok", "orders-0"), "ok")
     option(lab, 2, "gmcast.isolate=1")
     try:
-        until(lambda: "orders-2 is non-Primary" in "".join(store.unsettled(Deadline(10))), "it is apart")
+        until(lambda: "orders-2 is non-Primary" in "".join(store.unsettled(Deadline(10))), "the member is isolated")
         assert traffic.running_probes.extra_runs[0].attempt().outcome == "fail"
     finally:
         option(lab, 2, "gmcast.isolate=0")
-    until(lambda: not store.unsettled(Deadline(10)), "it is whole")
-    found = [{(row.client, row.seq) for row in store.stored(pod, traffic)} for pod in store.pods()]
-    assert found == [{(traffic.leading, 0), (name, 0)}] * 3
+    until(lambda: not store.unsettled(Deadline(10)), "the cluster is healthy")
+    rows_by_member = [{(row.client, row.seq) for row in store.stored(pod, traffic)} for pod in store.pods()]
+    assert rows_by_member == [{(traffic.leading, 0), (name, 0)}] * 3
     end(world)
-    until(lambda: not any(map(lab.traces, range(3))), "nothing is left")
+    until(lambda: not any(map(lab.leftovers, range(3))), "nothing is left")
 
 
 def test_with_ignore_sb_both_sides_confirm(lab: Servers) -> None:
-    """The last with this cluster: its sides never merge again."""
+    """This must be the last test with this cluster, because its sides never merge again."""
     world = lab.scenario(galera=True)
     store: Any = world.installation.database
     option(lab, 2, "pc.ignore_sb=true"), option(lab, 2, "pc.ignore_quorum=true")
@@ -123,7 +123,7 @@ def test_with_ignore_sb_both_sides_confirm(lab: Servers) -> None:
     assert (write(traffic)[0], traffic.running_probes.extra_runs[0].attempt().outcome) == ("ok", "ok")
     assert [len(store.stored(pod, traffic)) for pod in store.caught_up_members(world)] == [1, 1, 1]
     end(world)
-    until(lambda: not any(map(lab.traces, range(3))), "nothing is left on either side")
+    until(lambda: not any(map(lab.leftovers, range(3))), "nothing is left on either side")
 
 
 def test_a_crash_loses_commits_only_if_they_are_not_flushed() -> None:
@@ -140,7 +140,7 @@ def test_a_crash_loses_commits_only_if_they_are_not_flushed() -> None:
             servers_seen.add(outside.identity().server)
             until(lambda: int(lab.do("SHOW STATUS LIKE 'Uptime'")[0][1]), "the second of its start is over")
             lab.kill(0)
-            assert (write(traffic)[0], "does not answer" in store.unsettled(None)[0]) == ("fail", True)
+            assert (write(traffic)[0], "does not respond" in store.unsettled(None)[0]) == ("fail", True)
             lab.start(0)
             kept[flush] = len(store.stored(store.leading_pod(), traffic))
         servers_seen.add(outside.identity().server)

@@ -25,7 +25,7 @@ _SAFE = {"rpl_semi_sync_master_enabled": 1, "rpl_semi_sync_master_timeout": 3_60
 
 
 def follow(lab: Servers, member: int, source: int) -> None:
-    """On a named connection, as mariadb-operator makes it."""
+    """Make `member` a replica of `source`, on a named connection as mariadb-operator does."""
     login = f"MASTER_USER = 'copier', MASTER_PASSWORD = '{PASSWORD}', MASTER_USE_GTID = current_pos"
     change = f"CHANGE MASTER 'own' TO MASTER_HOST = '{HOSTS[source]}', MASTER_PORT = {lab.port}, {login}"
     lab.do("STOP ALL SLAVES", "SET GLOBAL read_only = ON", change, "START ALL SLAVES", member=member)
@@ -75,7 +75,7 @@ def lab(trio: Servers) -> Iterator[Servers]:
     yield trio
     trio.cluster.serve("orders", "orders-0", port=trio.port)
     caught_up(trio)
-    assert [trio.traces(member) for member in range(3)] == [[], [], []]
+    assert [trio.leftovers(member) for member in range(3)] == [[], [], []]
 
 
 def end(world: Any) -> None:
@@ -83,10 +83,10 @@ def end(world: Any) -> None:
 
 
 def codes(store: Any) -> list[str]:
-    return [one.rule.code for one in (*store.risks(Deadline(10)), *store.other_risks())]
+    return [finding.rule.code for finding in (*store.risks(Deadline(10)), *store.other_risks())]
 
 
-def test_looking_writes_nothing(lab: Servers) -> None:
+def test_health_checks_write_nothing(lab: Servers) -> None:
     store, before = lab.store(), lab.do("SELECT @@gtid_binlog_pos")
     assert (store.try_out(), wrong_with(store), store.leading(), codes(store)) == ([], [], "orders-0", [])
     assert lab.do("SELECT @@gtid_binlog_pos") == before
@@ -98,8 +98,8 @@ def test_confirmed_rows_are_read_back_from_every_member(lab: Servers, account: d
     store: Any = world.installation.database
     traffic = store.write()
     assert [write(traffic) for _ in range(3)] == [("ok", "orders-0")] * 3
-    found = [[row.seq for row in store.stored(pod, traffic)] for pod in store.caught_up_members(world)]
-    assert found == [[0, 1, 2]] * 3
+    rows_by_member = [[row.seq for row in store.stored(pod, traffic)] for pod in store.caught_up_members(world)]
+    assert rows_by_member == [[0, 1, 2]] * 3
     end(world)
     assert lab.do("SHOW DATABASES LIKE 'my_shop'")
 
@@ -108,18 +108,28 @@ def test_confirmed_rows_are_read_back_from_every_member(lab: Servers, account: d
     ("account", "entry", "observation", "remedy"),
     [
         ({"secret": "passwords/wrong"}, {}, "Access denied", "Correct `account`"),
-        ({"user": "admin"}, {}, "through `read_only`", "CREATE USER holdfast.*SLAVE MONITOR"),
+        ({"user": "admin"}, {}, "bypass `read_only`", "CREATE USER holdfast.*SLAVE MONITOR"),
         ({"user": "blind"}, {}, "", r"GRANT SLAVE MONITOR ON \*\.\* TO 'blind'"),
         ({"user": "careless"}, {}, "", r"GRANT DROP ON `holdfast`\.\* TO 'careless'"),
-        ({"user": "app", "database": "myxshop"}, {}, "may not make.*myxshop", ""),
+        ({"user": "app", "database": "myxshop"}, {}, "may not create.*myxshop", ""),
         ({"user": "metered"}, {}, "MAX_CONNECTIONS_PER_HOUR 100,", ""),
         ({"user": "narrow"}, {}, " 3 connections", ""),
         ({}, {"galera": True}, "", "Remove `galera`"),
         ({}, {"tls": True}, "", "Set `tls`"),
     ],
-    ids=["password", "root", "no sight", "no drop", "other database", "quota", "connections", "no galera", "no tls"],
+    ids=[
+        "password",
+        "root",
+        "no monitoring",
+        "no drop",
+        "other database",
+        "quota",
+        "connections",
+        "no galera",
+        "no tls",
+    ],
 )
-def test_what_keeps_the_suite_out_has_its_remedy(
+def test_denied_access_is_reported_with_a_remedy(
     lab: Servers, account: Any, entry: Any, observation: str, remedy: str
 ) -> None:
     for begin in ("try_out", "write"):
@@ -139,7 +149,7 @@ def test_the_servers_defaults_for_sessions_lose_no_row(lab: Servers, values: Any
         end(world)
 
 
-def test_an_account_at_its_limit_is_no_outage(lab: Servers) -> None:
+def test_an_account_at_its_connection_limit_is_not_an_outage(lab: Servers) -> None:
     world = lab.scenario()
     traffic = world.installation.database.write()  # type: ignore[attr-defined]
     lab.do("ALTER USER holdfast WITH MAX_USER_CONNECTIONS -1")
@@ -153,7 +163,7 @@ def test_an_account_at_its_limit_is_no_outage(lab: Servers) -> None:
     end(world)
 
 
-def test_a_role_that_writes_through_read_only_is_refused(lab: Servers) -> None:
+def test_a_role_that_bypasses_read_only_is_rejected(lab: Servers) -> None:
     lab.do("CREATE ROLE mighty", "GRANT READ_ONLY ADMIN ON *.* TO mighty")
     lab.account("acting", OWN, "mighty")
     lab.do("SET DEFAULT ROLE mighty FOR acting")
@@ -168,7 +178,7 @@ def test_a_writable_replica_gets_no_row(lab: Servers) -> None:
     with lab.set(1, read_only=0):
         traffic = store.write()
         lab.cluster.serve("orders", "orders-1", port=lab.port)
-        assert "the replica orders-1 answers through the Service orders" in store.try_out()[0]
+        assert "the replica orders-1 responds through the Service orders" in store.try_out()[0]
         assert (store.leading(), codes(store)) == ("orders-0", ["mysql-writable-replica"])
         with raises_explained(AccessDenied, observation="replicates from another server"):
             lab.store({"user": "blind"}, external={"host": HOSTS[1], "port": lab.port}).write()
@@ -192,8 +202,10 @@ def test_no_table_is_made_where_a_replica_lacks_the_database(lab: Servers) -> No
 
 
 @pytest.mark.parametrize("filter_", ["replicate_do_db = 'my_shop'", "replicate_wild_do_table = 'my_shop.%'"])
-def test_a_filter_is_no_loss_and_stops_no_replica(lab: Servers, monkeypatch: Any, filter_: str) -> None:
-    monkeypatch.setattr(pods, "_COPIED_S", 0.5)
+def test_a_replication_filter_is_inconclusive_and_stops_no_replica(
+    lab: Servers, monkeypatch: Any, filter_: str
+) -> None:
+    monkeypatch.setattr(pods, "_REPLICATION_TIMEOUT_S", 0.5)
     world = lab.scenario()
     lab.do("STOP ALL SLAVES", f"SET GLOBAL own.{filter_}", "START ALL SLAVES", member=2)
     try:
@@ -206,7 +218,7 @@ def test_a_filter_is_no_loss_and_stops_no_replica(lab: Servers, monkeypatch: Any
 
 
 @pytest.mark.parametrize(
-    ("values", "entry", "found"),
+    ("values", "entry", "expected_codes"),
     [
         ({"innodb_flush_log_at_trx_commit": 0}, {}, ["mysql-commits-not-flushed"]),
         ({"innodb_flush_log_at_trx_commit": 2}, {}, ["mysql-commits-not-flushed"]),
@@ -216,25 +228,25 @@ def test_a_filter_is_no_loss_and_stops_no_replica(lab: Servers, monkeypatch: Any
         ({**_SAFE, "rpl_semi_sync_master_wait_point": "AFTER_SYNC"}, OPERATED, []),
     ],
 )
-def test_unsafe_settings_are_findings(lab: Servers, values: Any, entry: Any, found: list[str]) -> None:
+def test_unsafe_settings_are_findings(lab: Servers, values: Any, entry: Any, expected_codes: list[str]) -> None:
     with lab.set(**values):
-        assert codes(lab.store(**entry)) == found
+        assert codes(lab.store(**entry)) == expected_codes
 
 
-def test_the_teams_tables_count(lab: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_myisam_application_tables_are_reported_if_visible(lab: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
     caveats: list[str] = []
     monkeypatch.setattr(client, "attach_caveat", caveats.append)
     lab.do("CREATE TABLE my_shop.carts (id INT) ENGINE = MyISAM")
     try:
-        (found,) = lab.store({"user": "app", "database": "my_shop"}).risks(Deadline(10))
-        assert (found.rule.code, "my_shop.carts (MyISAM)" in found) == ("mysql-tables-not-innodb", True)
-        assert (lab.store({"user": "lister"}).risks(None), caveats) == ([found], [])
+        (finding,) = lab.store({"user": "app", "database": "my_shop"}).risks(Deadline(10))
+        assert (finding.rule.code, "my_shop.carts (MyISAM)" in finding) == ("mysql-tables-not-innodb", True)
+        assert (lab.store({"user": "lister"}).risks(None), caveats) == ([finding], [])
         assert (lab.store().risks(None), "GRANT REFERENCES ON *.* TO 'holdfast'" in caveats[0]) == ([], True)
     finally:
         lab.do("DROP TABLE my_shop.carts")
 
 
-def test_a_replica_whose_threads_are_stopped_is_hidden_only_from_a_blind_account(lab: Servers) -> None:
+def test_a_stopped_replica_is_hidden_only_from_an_account_without_monitoring(lab: Servers) -> None:
     def outside(user: str, member: int) -> Any:
         return lab.store({"user": user}, external={"host": HOSTS[member], "port": lab.port})
 
@@ -249,7 +261,7 @@ def test_a_replica_whose_threads_are_stopped_is_hidden_only_from_a_blind_account
             lab.do("START ALL SLAVES", member=1)
 
 
-def test_a_source_that_is_left_over_makes_no_replica_of_the_primary(lab: Servers) -> None:
+def test_a_leftover_replication_source_does_not_make_the_primary_a_replica(lab: Servers) -> None:
     lab.do(f"CHANGE MASTER 'old' TO MASTER_HOST = '{HOSTS[1]}', MASTER_PORT = {lab.port}")
     try:
         assert (lab.store().leading(), codes(lab.store())) == ("orders-0", [])
@@ -264,23 +276,23 @@ def test_a_commit_that_waits_for_a_replica_is_unknown_and_few_pile_up(lab: Serve
     with lab.set(**_SAFE), lab.frozen(1), lab.frozen(2):
         traffic.run._probe.within = 3
         assert [write(traffic)[0] for _ in range(3)] == ["info"] * 3
-        assert write(traffic) == ("fail", f"earlier commits still wait at orders-0:{lab.port}")
+        assert write(traffic) == ("fail", f"earlier commits are still waiting on orders-0:{lab.port}")
     traffic.run._probe.within = HUNG_S
     until(lambda: write(traffic)[0] == "ok", "it confirms again")
     assert [row.seq for row in store.stored(store.leading_pod(), traffic)][:3] == [0, 1, 2]
     end(world)
 
 
-def test_a_member_that_hangs_hides_no_other(lab: Servers) -> None:
+def test_a_hung_member_does_not_hide_the_others(lab: Servers) -> None:
     store = lab.store()
     assert wrong_with(store) == []
     store.system.observer.patience = 0
     with lab.frozen(2):
-        seen = store.leadership(Deadline(10))
-    assert (seen.leader.name, seen.silent) == ("orders-0", ["orders-2"])
+        state = store.leadership(Deadline(10))
+    assert (state.leader.name, state.silent) == ("orders-0", ["orders-2"])
 
 
-def test_a_failover_is_followed_and_its_loss_is_seen(lab: Servers) -> None:
+def test_a_failover_is_followed_and_lost_rows_are_detected(lab: Servers) -> None:
     world = lab.scenario(**OPERATED)
     store: Any = world.installation.database
     traffic = store.write()
@@ -288,7 +300,7 @@ def test_a_failover_is_followed_and_its_loss_is_seen(lab: Servers) -> None:
     caught_up(lab)
     with lab.set(1, read_only=0):
         lab.do("STOP ALL SLAVES", member=1)
-        assert "several members take writes" in wrong_with(store)[0]
+        assert "several members accept writes" in wrong_with(store)[0]
     promote(lab, 1)
     try:
         until(lambda: not wrong_with(store), "all follow")
@@ -304,15 +316,15 @@ def test_a_failover_is_followed_and_its_loss_is_seen(lab: Servers) -> None:
         promote(lab, 0)
 
 
-def test_what_a_killed_run_has_left_is_removed(lab: Servers) -> None:
+def test_the_tables_of_a_killed_run_are_removed(lab: Servers) -> None:
     lab.do("CREATE DATABASE holdfast", "CREATE TABLE holdfast.holdfast_theirs (id INT)")
     caught_up(lab)
     first, second = lab.store(), lab.store()
     first.write(), second.write()
-    assert asyncio.run(ask(first._table.left(HOSTS[1], lab.port)))["error"] == "it is read-only, or a replica"
+    assert asyncio.run(ask(first._table.left(HOSTS[1], lab.port)))["error"] == "the server is read-only, or a replica"
     assert asyncio.run(ask(first._table.left(HOSTS[0], lab.port)))["error"] == ""
     assert lab.store().remove_own_data() == f"the table holdfast.{second._table.name}"
-    assert lab.traces() == ["holdfast", "holdfast_theirs"]
+    assert lab.leftovers() == ["holdfast", "holdfast_theirs"]
     lab.do("DROP DATABASE holdfast")
     caught_up(lab)
     lab.store().write()
@@ -325,7 +337,7 @@ def test_a_teams_database_named_holdfast_stays_although_it_is_empty(lab: Servers
     killed, later = lab.store(), lab.store()
     killed.write()
     assert later.remove_own_data() == f"the table holdfast.{killed._table.name}"
-    assert (lab.traces(), list(later.system.left_data.spared)) == (["holdfast"], ["the database holdfast"])
+    assert (lab.leftovers(), list(later.system.left_data.spared)) == (["holdfast"], ["the database holdfast"])
     lab.do("DROP DATABASE holdfast")
 
 
@@ -335,7 +347,7 @@ def test_a_teams_procedure_keeps_the_database_that_holdfast_created(lab: Servers
     lab.account("caller", OWN, "EXECUTE ON holdfast.*", "SLAVE MONITOR ON *.*")
     caught_up(lab)
     assert "the database" not in lab.store({"user": "caller"}).remove_own_data()
-    assert lab.traces() == ["holdfast"]
+    assert lab.leftovers() == ["holdfast"]
     lab.do("DROP DATABASE holdfast")
 
 
@@ -347,11 +359,11 @@ def test_a_teams_table_of_the_same_name_is_neither_written_nor_dropped(lab: Serv
     with pytest.raises(NotOwned):
         store.write()
     assert asyncio.run(ask(store._table.left(HOSTS[0], lab.port)))["error"] == ""
-    assert (store.remove_own_data(), lab.traces()) == ("", ["holdfast", "holdfast_r1_abcdef"])
+    assert (store.remove_own_data(), lab.leftovers()) == ("", ["holdfast", "holdfast_r1_abcdef"])
     lab.do("DROP DATABASE holdfast")
 
 
-def test_outside_it_is_known_by_its_address_alone(lab: Servers) -> None:
+def test_an_external_database_is_tested_through_its_address_alone(lab: Servers) -> None:
     entry = {"external": {"host": f"orders.{SPACE}", "port": lab.port}}
     world = lab.scenario({"user": "blind"}, **entry)
     store: Any = world.installation.database
@@ -367,5 +379,5 @@ def test_outside_it_is_known_by_its_address_alone(lab: Servers) -> None:
         store.read_back(traffic)
     lab.cluster.serve("orders", "orders-0", port=lab.port)
     end(world)
-    with raises_explained(AccessDenied, observation="through"):
+    with raises_explained(AccessDenied, observation="bypass"):
         lab.store({"user": "admin"}, **entry).write()

@@ -1,4 +1,4 @@
-"""What the store `rabbitmq` makes of the management API's answers, in the cases that need no server."""
+"""How the RabbitMQ store interprets the management API's responses, without a server."""
 
 import json
 import subprocess
@@ -23,10 +23,10 @@ NODES = ["rabbit@a", "rabbit@b", "rabbit@c"]
 ENTRY = {"statefulset": "mq", "service": "mq", "user": "holdfast", "password": "passwords/right"}
 
 
-def queue(kind="quorum", members=3, policy=None, arguments=None, **told):
+def queue(kind="quorum", members=3, policy=None, arguments=None, **fields):
     copies = {"members": NODES[:members], "online": NODES[:members], "leader": NODES[0]} if kind == "quorum" else {}
     settings = {"arguments": arguments or {}, "effective_policy_definition": policy or {}}
-    return {"name": "orders", "type": kind, "durable": True, "node": NODES[0], **copies, **settings, **told}
+    return {"name": "orders", "type": kind, "durable": True, "node": NODES[0], **copies, **settings, **fields}
 
 
 def raft(*states):
@@ -40,7 +40,7 @@ PAUSES = "cluster_partition_handling = pause_minority"
 
 @pytest.fixture
 def api():
-    """By the end of a path. A function gets the number of the pod that is asked."""
+    """Fake API responses by the last segment of the path. A callable receives the number of the queried pod."""
     return {
         "nodes": [{"name": node, "running": True, "db_dir": "/data/mq"} for node in NODES],
         "overview": lambda pod: {"node": NODES[pod]},
@@ -54,17 +54,18 @@ def api():
 
 
 @pytest.fixture
-def opened(api, tmp_path):
-    def answer(question):
-        place = question["url"].partition("?")[0]
-        found = api.get(place.split("/")[-2 if "policies" in place or "exchanges" in place else -1])
-        found = found(int(place.split(":")[1][-1])) if callable(found) else found
-        found = found if f":15672{api.get('prefix', '')}/api/" in place else None
-        return {
-            "status": found if isinstance(found, int) else 404 if found is None else 200,
-            "text": json.dumps(found),
-            "error": "",
-        }
+def make_store(api, tmp_path):
+    def answer(request):
+        url = request["url"].partition("?")[0]
+        body = api.get(url.split("/")[-2 if "policies" in url or "exchanges" in url else -1])
+        if callable(body):
+            body = body(int(url.split(":")[1][-1]))
+        if f":15672{api.get('prefix', '')}/api/" not in url:
+            body = None
+        status = 404 if body is None else 200
+        if isinstance(body, int):
+            status = body
+        return {"status": status, "text": json.dumps(body), "error": ""}
 
     def store(pods=3, **keys):
         cluster = Namespace()
@@ -78,7 +79,7 @@ def opened(api, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("told", "codes"),
+    ("fields", "codes"),
     [
         (queue(), []),
         (queue(members=2), ["two-members"]),
@@ -102,16 +103,16 @@ def opened(api, tmp_path):
         (queue(state="live"), []),
     ],
 )
-def test_each_unsafe_setting_is_a_finding_and_leaves_the_queue_settled(api, opened, told, codes):
-    api["%2F"], api["status"] = [told], None
-    store = opened(persistent=True)
-    assert [one.rule.code for one in [*store.risks(Deadline(1)), *store.other_risks()]] == [
-        f"rabbitmq-{one}" for one in codes
+def test_each_unsafe_setting_is_a_finding_and_leaves_the_queue_settled(api, make_store, fields, codes):
+    api["%2F"], api["status"] = [fields], None
+    store = make_store(persistent=True)
+    assert [finding.rule.code for finding in [*store.risks(Deadline(1)), *store.other_risks()]] == [
+        f"rabbitmq-{code}" for code in codes
     ]
     assert store.unsettled(Deadline(1)) == []
 
 
-def test_where_a_queue_does_not_tell_its_policy_that_is_derived(api, opened):
+def test_a_missing_effective_policy_is_derived_from_the_policy_lists(api, make_store):
     def policy(pattern, priority, definition, to="all"):
         return {"pattern": pattern, "priority": priority, "definition": definition, "apply-to": to}
 
@@ -119,18 +120,18 @@ def test_where_a_queue_does_not_tell_its_policy_that_is_derived(api, opened):
     api["policies"] = [policy("^ord", 1, {"max-length": 9}), policy(".*", 0, {"overflow": "reject-publish"})]
     api["policies"] += [policy("^mails", 5, {}), policy(".*", 5, {}, "exchanges"), policy(".*", 5, {"ha-mode": "all"})]
     api["operator-policies"] = [policy(".*", 0, {"max-length": 7})]
-    assert opened().risks(Deadline(1)) == ["orders drops its oldest messages beyond max-length 7"]
+    assert make_store().risks(Deadline(1)) == ["orders drops its oldest messages beyond max-length 7"]
 
 
-def test_a_named_queue_that_goes_with_its_clients_is_a_finding(api, opened):
+def test_an_auto_delete_queue_in_the_profile_is_a_finding(api, make_store):
     api["orders"], api["nodes"] = queue("classic", auto_delete=True), api["nodes"][:1]
-    (found,) = opened(1, queues=["orders"], persistent=True).risks(Deadline(1))
-    assert found.rule.code == "rabbitmq-queue-expires"
+    (finding,) = make_store(1, queues=["orders"], persistent=True).risks(Deadline(1))
+    assert finding.rule.code == "rabbitmq-queue-expires"
 
 
 @pytest.mark.parametrize("check", ["quorum", "mirror-sync"])
-def test_each_wait_of_the_operators_hook_stops_an_eviction(api, opened, check):
-    store = opened()
+def test_a_critical_node_with_a_pre_stop_hook_is_not_evicted(api, make_store, check):
+    store = make_store()
     spec = store.system.cluster.objects["pods", SPACE, "mq-0"]["spec"]
     spec["terminationGracePeriodSeconds"], spec["containers"][0]["lifecycle"] = 604800, {"preStop": {}}
     store.demand_evictable(store.pods())
@@ -139,31 +140,33 @@ def test_each_wait_of_the_operators_hook_stops_an_eviction(api, opened, check):
         store.demand_evictable(store.pods())
 
 
-def test_feature_flags_that_only_an_administrator_sees_mean_no_khepri(api, opened):
+def test_feature_flags_that_only_an_administrator_sees_mean_no_khepri(api, make_store):
     api["feature-flags"] = 401
-    assert opened().split_risks() == ["cluster_partition_handling cannot be read in mq-0"]
+    assert make_store().split_risks() == ["cluster_partition_handling cannot be read in mq-0"]
 
 
-def test_without_statistics_an_alarm_in_effect_stops_the_senders(api, opened):
-    assert opened().room() == []
+def test_without_statistics_an_alarm_in_effect_stops_the_senders(api, make_store):
+    assert make_store().room() == []
     api["alarms"] = 503
-    with pytest.raises(Refusal, match="an alarm is not ruled out"):
-        opened().write()
+    with pytest.raises(Refusal, match="alarm may be active"):
+        make_store().write()
 
 
 @pytest.mark.parametrize("late", [1, 2])
 @pytest.mark.parametrize(("folder", "findings"), [("/data/mq", 0), ("/elsewhere", 1)])
-def test_a_node_that_has_just_started_is_judged_by_its_first_statistics(opened, monkeypatch, late, folder, findings):
-    store, answers = opened(), iter([[]] * late)
+def test_a_node_that_has_just_started_is_judged_by_its_first_statistics(
+    make_store, monkeypatch, late, folder, findings
+):
+    store, answers = make_store(), iter([[]] * late)
     monkeypatch.setattr(store, "data_folders", lambda _: next(answers, [folder]))
     assert len(store.risks(Deadline(1))) == findings
 
 
-def test_without_statistics_the_volume_must_be_where_the_data_is_known_to_be(api, opened, monkeypatch):
+def test_without_statistics_the_data_folder_comes_from_mounts_or_variables(api, make_store, monkeypatch):
     monkeypatch.setattr(module, "_FIRST_STATISTICS_S", 0)
-    api["nodes"], store = [{"name": node, "running": True} for node in NODES], opened()
+    api["nodes"], store = [{"name": node, "running": True} for node in NODES], make_store()
     servers = [store.system.cluster.objects["pods", SPACE, pod.name]["spec"]["containers"][0] for pod in store.pods()]
-    with raises_explained(Unknown, headline="mq-0.*where it keeps"):
+    with raises_explained(Unknown, headline="mq-0 does not report its data directory"):
         store.risks(Deadline(1))
     for server in servers:
         server["volumeMounts"] = [{"name": "data", "mountPath": "/var/lib/rabbitmq"}]
@@ -173,23 +176,23 @@ def test_without_statistics_the_volume_must_be_where_the_data_is_known_to_be(api
     assert "not on a persistent volume" in store.risks(Deadline(1))[0]
 
 
-def test_an_api_behind_a_prefix_is_found_once_the_profile_names_that(api, opened):
+def test_an_api_with_a_path_prefix_needs_management_path(api, make_store):
     api["prefix"] = "/rabbit"
     with raises_explained(AccessDenied, remedy="management_path"):
-        opened().unsettled(Deadline(1))
-    assert opened(management_path="/rabbit").unsettled(Deadline(1)) == []
+        make_store().unsettled(Deadline(1))
+    assert make_store(management_path="/rabbit").unsettled(Deadline(1)) == []
 
 
-def test_a_single_server_is_safe_only_once_its_messages_are_known_to_be_persistent(api, opened):
+def test_a_single_server_is_safe_only_once_its_messages_are_known_to_be_persistent(api, make_store):
     api["%2F"], api["nodes"] = [queue("classic")], api["nodes"][:1]
-    assert opened(1, persistent=True).risks(Deadline(1)) == []
-    assert "not written to disk" in opened(1, persistent=False).risks(Deadline(1))[0]
-    with raises_explained(Unknown, remedy="persistent: true or false"):
-        opened(1).risks(Deadline(1))
+    assert make_store(1, persistent=True).risks(Deadline(1)) == []
+    assert "not written to disk" in make_store(1, persistent=False).risks(Deadline(1))[0]
+    with raises_explained(Unknown, remedy="`persistent: true` or `false`"):
+        make_store(1).risks(Deadline(1))
 
 
 @pytest.mark.parametrize(
-    ("states", "wrong"),
+    ("states", "expected"),
     [
         ((LEADER, {"Commit Index": 10}, {}), "its member on mq-1 is not up to date"),
         ((LEADER, {}, {"Raft State": "noproc", "Term": ""}), "its member on mq-2 is not up to date (noproc"),
@@ -198,20 +201,20 @@ def test_a_single_server_is_safe_only_once_its_messages_are_known_to_be_persiste
         ((LEADER, LEADER, {}), "led by mq-0, mq-1"),
     ],
 )
-def test_a_member_that_cannot_take_over_is_named(api, opened, states, wrong):
+def test_a_member_that_cannot_take_over_is_named(api, make_store, states, expected):
     api["status"] = raft(*states)
-    (seen,) = opened().unsettled(Deadline(1))
-    assert wrong in seen
+    (message,) = make_store().unsettled(Deadline(1))
+    assert expected in message
 
 
-def test_servers_that_each_formed_a_cluster_of_their_own_are_named(api, opened):
+def test_servers_that_each_formed_a_cluster_of_their_own_are_named(api, make_store):
     api["nodes"] = lambda pod: [{"name": NODES[pod], "running": True}]
-    assert "orders: mq-0 is not in touch with mq-1, mq-2" in opened().unsettled(Deadline(1))
+    assert "orders: mq-0 is not connected to mq-1, mq-2" in make_store().unsettled(Deadline(1))
 
 
 @pytest.mark.process
 @pytest.mark.parametrize(
-    ("files", "seen"),
+    ("files", "message"),
     [
         ({"rabbitmq.conf": "default_pass = secret\ncluster_partition_handling = pause_minority"}, ""),
         ({"advanced.config": "[{rabbit, [\n  {cluster_partition_handling, {pause_if_all_down, [a], ignore}}]}]."}, ""),
@@ -220,7 +223,7 @@ def test_servers_that_each_formed_a_cluster_of_their_own_are_named(api, opened):
         ({"rabbitmq.conf": None}, "cannot be read"),
     ],
 )
-def test_partition_handling_matters_only_without_khepri(api, opened, tmp_path, files, seen):
+def test_partition_handling_matters_only_without_khepri(api, make_store, tmp_path, files, message):
     def run(_, command):
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         assert "secret" not in done.stdout
@@ -230,14 +233,14 @@ def test_partition_handling_matters_only_without_khepri(api, opened, tmp_path, f
     for name in filter(files.get, files):
         (tmp_path / name).write_text(files[name])
     api["nodes"][0]["config_files"] = [str(tmp_path / name) for name in files]
-    store = opened()
+    store = make_store()
     store.system.cluster.answer = run
-    assert [seen in one for one in store.split_risks()] == ([True] if seen else [])
+    assert [message in risk for risk in store.split_risks()] == ([True] if message else [])
     api["feature-flags"][0]["state"] = "enabled"
     assert not store.split_risks()
 
 
-def test_the_copy_keeps_how_messages_are_stored_and_nothing_that_drops_or_forwards_them():
+def test_the_test_queue_copies_storage_settings_but_no_limits_or_dead_lettering():
     arguments = {"x-max-length": 5, "x-message-ttl": 1, "x-dead-letter-exchange": "theirs", "x-max-priority": 3}
     copy = Queue(queue("classic", policy={"queue-version": 2}, arguments=arguments)).arguments_of_copy("holdfast.a")
     assert copy == {
@@ -249,7 +252,7 @@ def test_the_copy_keeps_how_messages_are_stored_and_nothing_that_drops_or_forwar
     }
 
 
-def test_only_a_policy_that_a_scenario_could_run_into_is_unfit():
+def test_only_low_limits_and_federation_make_a_policy_unsuitable():
     assert unfit({"max-length": 10**6, "delivery-limit": -1, "dead-letter-exchange": "theirs"}) == []
     assert unfit({"max-length": 1000, "federation-upstream-set": "all"}) == [
         "max-length 1000",
@@ -259,7 +262,11 @@ def test_only_a_policy_that_a_scenario_could_run_into_is_unfit():
 
 @pytest.mark.parametrize(
     ("keys", "remedy"),
-    [({"user": ""}, "one of user, user_from"), ({"service": ""}, "name the Service"), ({"queues": [""]}, "of a queue")],
+    [
+        ({"user": ""}, "one of `user` and `user_from`"),
+        ({"service": ""}, "set `service`"),
+        ({"queues": [""]}, "of a queue"),
+    ],
 )
 def test_an_incomplete_entry_is_refused(keys, remedy):
     with pytest.raises(ValidationError, match=remedy):
@@ -267,16 +274,16 @@ def test_an_incomplete_entry_is_refused(keys, remedy):
 
 
 @pytest.mark.parametrize(("key", "value"), [("queue-version", 1), ("queue-mode", "lazy")])
-def test_the_copy_has_no_storage_setting_that_newer_servers_reject(key, value):
+def test_the_test_queue_has_no_storage_setting_that_newer_servers_reject(key, value):
     for original in (queue("classic", policy={key: value}), queue("classic", arguments={f"x-{key}": value})):
         assert f"x-{key}" not in Queue(original).arguments_of_copy("holdfast.a")
 
 
-def test_a_server_that_rejects_the_quorum_status_path_still_has_a_leader(api, opened):
+def test_a_server_that_rejects_the_quorum_status_path_still_has_a_leader(api, make_store):
     api["status"] = 400  # as RabbitMQ 3.10 does
-    assert opened().unsettled(Deadline(1)) == []
+    assert make_store().unsettled(Deadline(1)) == []
 
 
-def test_any_other_rejected_request_is_named_with_its_path(api, opened):
+def test_any_other_rejected_request_is_named_with_its_path(api, make_store):
     api["%2F"] = 400
-    assert "GET /api/queues/%2F?disable_stats=true returned 400" in opened().unsettled(Deadline(1))[0]
+    assert "GET /api/queues/%2F?disable_stats=true returned 400" in make_store().unsettled(Deadline(1))[0]

@@ -1,4 +1,4 @@
-"""The store `rabbitmq` against three real nodes. Senders and readers run in an agent with only the pod's files."""
+"""The RabbitMQ store against three real nodes. The probes run in an agent that has only its pod's files."""
 
 import contextlib
 import signal
@@ -27,20 +27,20 @@ pytestmark = pytest.mark.stores
 
 @pytest.fixture(scope="module")
 def brokers(tmp_path_factory):
-    with running(tmp_path_factory.mktemp("rabbitmq")) as made:
-        yield made
+    with running(tmp_path_factory.mktemp("rabbitmq")) as cluster:
+        yield cluster
 
 
 @pytest.fixture
-def opened(brokers, tmp_path):
-    """Makes stores. Afterwards, their clean-ups must leave only the team's queues."""
+def make_store(brokers, tmp_path):
+    """A factory for stores. Afterwards, their clean-ups must leave only the application queues."""
     worlds = []
 
     def store(observer=None, **keys):
         worlds.append(brokers.world(tmp_path, observer, **keys))
         return worlds[-1].installation.store("queue")
 
-    until(lambda: not store().unsettled(Deadline(1)), "the cluster is whole")
+    until(lambda: not store().unsettled(Deadline(1)), "the cluster is healthy")
     yield store
     for world in worlds:
         raise_first(world.clean_ups.run())
@@ -48,13 +48,13 @@ def opened(brokers, tmp_path):
 
 
 @pytest.fixture
-def sending(opened, tmp_path, monkeypatch):
-    """Makes a store whose Service leads to the last node, and starts its senders."""
+def start_publishing(make_store, tmp_path, monkeypatch):
+    """A function that creates a store whose Service leads to the last node, and starts its publishers."""
     with contextlib.ExitStack() as stack:
 
         def begin(**keys):
-            observer, ways = stack.enter_context(observing(tmp_path, monkeypatch, [opened(**keys).system.profile]))
-            ways.proxy = False  # this one passes on only JSON, and a journal is none
+            observer, ways = stack.enter_context(observing(tmp_path, monkeypatch, [make_store(**keys).system.profile]))
+            ways.proxy = False  # the fake proxy forwards only JSON, which a journal is not
             observer.ensure(Source(), 1)
 
             def start(plan, node=None):
@@ -63,7 +63,7 @@ def sending(opened, tmp_path, monkeypatch):
                 return run
 
             monkeypatch.setattr(observer, "start", start)
-            store = opened(**keys)
+            store = make_store(**keys)
             monkeypatch.setattr(store.system, "_observer", lambda: observer)
             traffic = store.write()
             traffic.run.wait_confirmed(20, DIRECT, HUNG_S)
@@ -78,8 +78,8 @@ def resolved(probe):
 
 
 @contextlib.contextmanager
-def made(brokers, path, **body):
-    """A queue or a policy of the team's."""
+def temporary_resource(brokers, path, **body):
+    """Create a queue, policy, user or virtual host as the administrator for the duration of the block."""
     brokers.call("PUT", path, **body)
     try:
         yield
@@ -88,15 +88,15 @@ def made(brokers, path, **body):
 
 
 def codes(findings):
-    return sorted(one.rule.code for one in findings)
+    return sorted(finding.rule.code for finding in findings)
 
 
 def confirmed_since(traffic, moment, probe=DIRECT):
-    return [one for one in traffic.attempts(probe) if one.ok and one.start > moment]
+    return [attempt for attempt in traffic.attempts(probe) if attempt.ok and attempt.start > moment]
 
 
 def read_back(store, traffic):
-    until(lambda: not store.unsettled(Deadline(1)), "the cluster is whole again")
+    until(lambda: not store.unsettled(Deadline(1)), "the cluster is healthy again")
     traffic.stop_all()
     (place,) = store.read_places(traffic)
     history = History(
@@ -106,18 +106,21 @@ def read_back(store, traffic):
     return ReadBack.of(history, [Reading(place.name, list(place.read()), place.drains)])
 
 
-def test_a_safe_cluster_has_no_finding_and_is_only_looked_at(brokers, opened):
-    store = opened()
-    seen = store.leadership(Deadline(1))
-    assert (seen.partition, seen.copies, seen.term > 0) == ("orders", 2, True)
-    assert seen.leader.name == "mq-" + brokers.call("GET", "queues/%2F/orders?disable_stats=true")["leader"][2]
+def test_a_safe_cluster_has_no_finding_and_is_only_looked_at(brokers, make_store):
+    store = make_store()
+    state = store.leadership(Deadline(1))
+    assert (state.partition, state.copies, state.term > 0) == ("orders", 2, True)
+    assert state.leader.name == "mq-" + brokers.call("GET", "queues/%2F/orders?disable_stats=true")["leader"][2]
     assert [*store.try_out(), *store.risks(Deadline(1)), *store.split_risks(), *store.other_risks()] == []
     assert [*store.room(), *store.why_down()] == []
     assert brokers.names() == {"orders", "mails"}
 
 
-def test_both_ports_speak_tls(brokers, opened):
-    assert opened(port=brokers.tls_port, tls=True, management_port=brokers.tls_api, management_tls=True).try_out() == []
+def test_both_ports_speak_tls(brokers, make_store):
+    assert (
+        make_store(port=brokers.tls_port, tls=True, management_port=brokers.tls_api, management_tls=True).try_out()
+        == []
+    )
 
 
 @pytest.mark.parametrize(
@@ -132,69 +135,69 @@ def test_both_ports_speak_tls(brokers, opened):
     ],
     ids=["password", "vhost", "tls", "management-tls", "queue", "replicas"],
 )
-def test_a_wrong_profile_gets_its_remedy(brokers, opened, keys, error, remedy):
+def test_a_wrong_profile_gets_its_remedy(brokers, make_store, keys, error, remedy):
     ports = {key: getattr(brokers, name) for key, name in keys.items() if key.endswith("port")}
     with pytest.raises(error, match=remedy):
-        opened(**keys | ports).try_out()
+        make_store(**keys | ports).try_out()
 
 
-def test_without_names_every_lasting_queue_is_judged(brokers, opened):
+def test_every_long_lived_queue_is_checked_if_the_profile_lists_none(brokers, make_store):
     small = {"x-queue-type": "quorum", "x-quorum-initial-group-size": 1}
     with (
-        made(brokers, "queues/%2F/small", durable=True, arguments=small),
-        made(brokers, "queues/%2F/replies", durable=True, auto_delete=True),
-        made(brokers, "policies/%2F/short", pattern="^orders$", definition={"max-length": 5}),
+        temporary_resource(brokers, "queues/%2F/small", durable=True, arguments=small),
+        temporary_resource(brokers, "queues/%2F/replies", durable=True, auto_delete=True),
+        temporary_resource(brokers, "policies/%2F/short", pattern="^orders$", definition={"max-length": 5}),
     ):
-        found = opened(queues=[], persistent=False).risks(Deadline(1))
+        findings = make_store(queues=[], persistent=False).risks(Deadline(1))
     wanted = ["rabbitmq-drops-oldest", "rabbitmq-no-copy", "rabbitmq-one-member", "rabbitmq-transient-messages"]
-    assert codes(found) == wanted
+    assert codes(findings) == wanted
 
 
-def test_transient_messages_in_the_teams_queue_count_whatever_the_profile_says(brokers, opened):
+def test_transient_messages_in_the_teams_queue_count_whatever_the_profile_says(brokers, make_store):
     message = {"properties": {}, "routing_key": "mails", "payload": "hello", "payload_encoding": "string"}
-    store = opened(queues=["mails"], persistent=True)
+    store = make_store(queues=["mails"], persistent=True)
     assert codes(store.risks(Deadline(1))) == ["rabbitmq-no-copy"]
     brokers.call("POST", "exchanges/%2F/amq.default/publish", **message)
     until(lambda: "rabbitmq-transient-messages" in codes(store.risks(Deadline(1))), "the message is counted")
-    assert codes(opened().risks(Deadline(1))) == ["rabbitmq-transient-messages"], "a fault hits unnamed queues, too"
+    assert codes(make_store().risks(Deadline(1))) == ["rabbitmq-transient-messages"], "a fault hits unnamed queues, too"
     brokers.call("DELETE", "queues/%2F/mails/contents")
     until(lambda: codes(store.risks(Deadline(1))) == ["rabbitmq-no-copy"], "it is gone")
 
 
-def test_queues_of_other_virtual_hosts_are_judged_or_counted(brokers, opened):
+def test_queues_of_other_virtual_hosts_are_checked_or_counted(brokers, make_store):
     message = {"properties": {}, "routing_key": "jobs", "payload": "hello", "payload_encoding": "string"}
-    with made(brokers, "vhosts/theirs"):
+    with temporary_resource(brokers, "vhosts/theirs"):
         brokers.call("PUT", "permissions/theirs/admin", configure=".*", write=".*", read=".*")
         brokers.call("PUT", "queues/theirs/jobs", durable=True)
         brokers.call("POST", "exchanges/theirs/amq.default/publish", **message)
-        assert codes(opened().other_risks()) == ["rabbitmq-unseen-queues"]
+        assert codes(make_store().other_risks()) == ["rabbitmq-unseen-queues"]
         brokers.call("PUT", "permissions/theirs/holdfast", configure="^$", write="^$", read="^$")
-        until(lambda: 'jobs in the virtual host "theirs"' in "".join(opened().risks(Deadline(1))), "it is counted")
-        assert opened().other_risks() == []
+        until(lambda: 'jobs in the virtual host "theirs"' in "".join(make_store().risks(Deadline(1))), "it is counted")
+        assert make_store().other_risks() == []
 
 
-def test_a_policy_that_would_drop_our_messages_stops_the_senders(brokers, opened):
+def test_a_policy_that_would_drop_our_messages_stops_the_senders(brokers, make_store):
     for kind in ("policies", "operator-policies"):
         refused = pytest.raises(Unknown, match="message-ttl 1000, so nothing was sent")
-        with made(brokers, f"{kind}/%2F/all", pattern=".*", definition={"message-ttl": 1000}), refused:
-            opened().write()
+        with temporary_resource(brokers, f"{kind}/%2F/all", pattern=".*", definition={"message-ttl": 1000}), refused:
+            make_store().write()
 
 
-def test_a_user_who_may_not_declare_is_told_the_rights(brokers, opened):
-    with made(brokers, "users/viewer", password=PASSWORD, tags="monitoring"):
+def test_a_user_who_may_not_declare_gets_the_commands_for_permissions(brokers, make_store):
+    with temporary_resource(brokers, "users/viewer", password=PASSWORD, tags="monitoring"):
         brokers.call("PUT", "permissions/%2F/viewer", configure="", write="", read="")
         with raises_explained(AccessDenied, remedy="add_user holdfast.*set_permissions -p / holdfast"):
-            opened(user="viewer").write()
+            make_store(user="viewer").write()
 
 
-def test_nothing_is_sent_near_an_alarm(opened, monkeypatch):
-    monkeypatch.setattr(module, "_ROOM", 2**50)
+def test_nothing_is_sent_near_an_alarm(make_store, monkeypatch):
+    monkeypatch.setattr(module, "_HEADROOM_BYTES", 2**50)
     with pytest.raises(Refusal, match="until its memory alarm"):
-        opened().write()
+        make_store().write()
 
 
-def test_data_beside_the_volume_is_a_risk(opened):
-    store = opened()
+def test_data_outside_the_volume_is_a_risk(make_store):
+    store = make_store()
     for pod in store.pods():
         store.system.cluster.objects["pods", SPACE, pod.name]["spec"]["containers"][0]["volumeMounts"][0][
             "mountPath"
@@ -202,60 +205,73 @@ def test_data_beside_the_volume_is_a_risk(opened):
     assert store.risks(Deadline(1)) == ["queue data is not on a persistent volume: mq-0, mq-1, mq-2"]
 
 
-def test_a_server_that_would_wait_a_week_for_a_majority_is_not_evicted(brokers, opened):
-    store = opened()
+def test_a_server_that_would_wait_a_week_for_a_majority_is_not_evicted(brokers, make_store):
+    store = make_store()
     spec = store.system.cluster.objects["pods", SPACE, "mq-0"]["spec"]
     spec["terminationGracePeriodSeconds"], spec["containers"][0]["lifecycle"] = 604800, {"preStop": {}}
     store.demand_evictable(store.pods())
     pair = {"x-queue-type": "quorum", "x-quorum-initial-group-size": 2}
-    with made(brokers, "queues/%2F/pair", durable=True, arguments=pair), pytest.raises(Refusal, match="for 168"):
+    with (
+        temporary_resource(brokers, "queues/%2F/pair", durable=True, arguments=pair),
+        pytest.raises(Refusal, match="for 168"),
+    ):
         store.demand_evictable(store.pods())
 
 
-def test_only_queues_that_holdfast_made_are_swept(brokers, opened):
-    name = f"holdfast.{opened().write().ledger}"
-    with made(brokers, "queues/%2F/holdfast.theirs-abcdef", durable=True):
-        assert opened().remove_own_data() == f"the queues {name}"
+def test_only_queues_that_holdfast_created_are_removed(brokers, make_store):
+    name = f"holdfast.{make_store().write().ledger}"
+    with temporary_resource(brokers, "queues/%2F/holdfast.theirs-abcdef", durable=True):
+        assert make_store().remove_own_data() == f"the queues {name}"
         assert brokers.names() == {"orders", "mails", "holdfast.theirs-abcdef"}
 
 
-def test_a_quorum_queue_goes_on_and_keeps_everything_when_its_leader_hangs(brokers, sending):
-    with made(brokers, "policies/%2F/all", pattern=".*", definition={"dead-letter-exchange": "amq.fanout"}):
-        store, traffic = sending(port=brokers.tls_port, tls=True)
-    own = brokers.call("GET", f"queues/%2F/holdfast.{traffic.ledger}?disable_stats=true")
-    assert (own["type"], len(own["members"]), own["arguments"]["x-dead-letter-exchange"]) == ("quorum", 3, "")
+def test_a_quorum_queue_fails_over_without_loss_when_its_leader_hangs(brokers, start_publishing):
+    with temporary_resource(
+        brokers, "policies/%2F/all", pattern=".*", definition={"dead-letter-exchange": "amq.fanout"}
+    ):
+        store, traffic = start_publishing(port=brokers.tls_port, tls=True)
+    test_queue = brokers.call("GET", f"queues/%2F/holdfast.{traffic.ledger}?disable_stats=true")
+    assert (test_queue["type"], len(test_queue["members"]), test_queue["arguments"]["x-dead-letter-exchange"]) == (
+        "quorum",
+        3,
+        "",
+    )
     before, reader = store.leadership(Deadline(1)), store.read_beside(traffic)
-    beside = store.write_beside(traffic, before.leader)
-    until(lambda: confirmed_since(traffic, 0, beside), "the leader confirms")
+    pinned_publisher = store.write_beside(traffic, before.leader)
+    until(lambda: confirmed_since(traffic, 0, pinned_publisher), "the leader confirms")
     number = ADDRESSES.index(before.leader.ip)
     brokers.signal(number, signal.SIGSTOP)
     frozen = time.monotonic()
     try:
         until(lambda: len(confirmed_since(traffic, frozen + 1)) > 20, "another member confirms")
-        assert {one.outcome for one in traffic.attempts(beside) if one.start > frozen + 1} <= {"info", "fail", "open"}
+        assert {attempt.outcome for attempt in traffic.attempts(pinned_publisher) if attempt.start > frozen + 1} <= {
+            "info",
+            "fail",
+            "open",
+        }
         assert before.leader.name in "".join(store.unsettled(Deadline(1)))
     finally:
         brokers.signal(number, signal.SIGCONT)
     read = read_back(store, traffic)
     assert store.leadership(Deadline(1)).term > before.term
     assert {verdict.kind for _, verdict in judge(read, store.checkers, 0, 0)} == {"kept"}
-    assert any(one.consumed for one in traffic.attempts(reader))
+    assert any(attempt.consumed for attempt in traffic.attempts(reader))
 
 
-def test_a_queue_that_has_vanished_is_declared_again_and_what_it_held_is_lost(brokers, sending):
-    store, traffic = sending()
+def test_a_queue_that_has_vanished_is_declared_again_and_what_it_held_is_lost(brokers, start_publishing):
+    store, traffic = start_publishing()
     brokers.call("DELETE", f"queues/%2F/holdfast.{traffic.ledger}")
     deleted = time.monotonic()
     until(lambda: confirmed_since(traffic, deleted + 1), "it confirms again")
     (ledger,) = read_back(store, traffic).verdicts
     assert (len(ledger.lost) >= 20, ledger.stored > 0, ledger.phantom) == (True, True, [])
-    assert any("no queue takes it" in one.error for one in traffic.attempts(DIRECT))
+    assert any("returned as unroutable" in attempt.error for attempt in traffic.attempts(DIRECT))
     brokers.call("DELETE", f"queues/%2F/holdfast.{traffic.ledger}")
     assert list(store.read_places(traffic)[0].read()) == []
 
 
-def test_a_restart_loses_the_transient_messages_of_a_classic_queue(brokers, sending):
-    store, traffic = sending(queues=["orders", "mails"], persistent=False)
+def test_a_restart_loses_the_transient_messages_of_a_classic_queue(brokers, start_publishing):
+    store, traffic = start_publishing(queues=["orders", "mails"], persistent=False)
     assert (store.leading_pod().name, codes(store.why_down())) == ("mq-0", ["rabbitmq-no-copy"])
     brokers.signal(0, signal.SIGKILL)
     killed = time.monotonic()
@@ -267,8 +283,8 @@ def test_a_restart_loses_the_transient_messages_of_a_classic_queue(brokers, send
     assert codes(store.why_lost(read.verdicts)) == ["rabbitmq-transient-messages"]
 
 
-def test_the_connection_limit_of_the_virtual_host_is_read(brokers, opened):
-    store = opened()
+def test_the_connection_limit_of_the_virtual_host_is_read(brokers, make_store):
+    store = make_store()
     path = f"vhost-limits/{store._servers.vhost}/max-connections"
     assert store.connection_limits() == []
     brokers.call("PUT", path, value=7)

@@ -103,7 +103,7 @@ class Kafka(
     def leaderships(self, deadline: Deadline) -> Mapping[str, Leadership]:
         """Return the leader and health of a sample of partitions by name, starting with that of the test topic."""
         del deadline  # each query has its own short timeout
-        view, topics = self._fetch_view_and_topics()
+        view, topics = self._look()
         test_topics = [self._test_topic] if self._test_topic else []
         # A fault also hits the topics that the profile does not list.
         other_topics = [name for name in view.topics if name not in topics and not _has_test_topic_name(name)]
@@ -195,7 +195,7 @@ class Kafka(
             )
         except Broken as error:
             raise Unknown(explanation_of(error)) from None
-        view, checked_topics = self._fetch_view_and_topics()
+        view, checked_topics = self._look()
         unchecked = [name for name in view.topics if _is_application_topic(name) and name not in checked_topics]
         if unchecked:
             attach_caveat(
@@ -283,7 +283,7 @@ class Kafka(
         self.system.left_data.swept(_LEFTOVER_KIND, 0.0, prefix=f"{self.entry.prefix}holdfast-")
         return f"the topics {', '.join(removed)}" if removed else ""
 
-    def _fetch_view_and_topics(self) -> tuple[View, Sequence[str]]:
+    def _look(self) -> tuple[View, Sequence[str]]:
         """Return the brokers' metadata, and the names of the application topics to check.
 
         Raise Unknown if there is no such topic, or if one that the profile lists is missing.
@@ -310,7 +310,7 @@ class Kafka(
 
     def _fetch_settings(self, pod: Pod | None = None) -> Settings:
         """Read the topic and broker settings from `pod`, or from any broker. Raise Unknown if that fails."""
-        view, topics = self._fetch_view_and_topics()
+        view, topics = self._look()
         candidates: list[tuple[int, Pod]] = []
         for node in view.brokers:
             candidate = view.pod(node)
