@@ -74,9 +74,7 @@ class Settings:
     alone: bool = False  # whether the profile names one broker, so that no takeover is promised
 
     def own_replicas(self) -> list[int]:
-        """Return the broker ids for the test topic, preferred leader first: those of the least replicated
-        partition.
-        """
+        """Return the broker ids of the least replicated partition, with the test topic's leader first."""
         weakest = min((topic.replicas for topic in self.topics), key=len)
         return sorted(weakest, key=lambda node: node != self.victim)
 

@@ -349,6 +349,7 @@ class Kafka(
         )
 
     def _test_topic_name(self, ledger: str) -> str:
+        """Return the name of a scenario's test topic. `ledger` is the unique id of its writes."""
         return f"{self.entry.prefix}holdfast-{ledger}.replica"
 
     def _test_topic_leadership(self) -> Leadership:

@@ -106,17 +106,13 @@ class MongoDB(
         return self.look().leadership(self.entry.least)
 
     def try_out(self) -> list[str]:
-        """Report a disputed or unreachable primary for `holdfast profile check`, and check the account's
-        privileges.
-        """
+        """Check the primary and the account's privileges for `holdfast profile check`, and return any problems."""
         view = self.look()
         connection_errors = self._check_write_access(view, view.primary) if view.primary else []
         return [*view.leadership(self.entry.least).disputes, *connection_errors]
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """Return what could lose a confirmed write: a second replica set, a weak write concern, no journal
-        or volume.
-        """
+        """Report a second replica set, a weak write concern, and members without a journal or a volume."""
         del deadline
         view = self.look()
         findings = [*view.second_set(), *rules.detect_write_loss(self._fetch_durability(view))]
@@ -248,9 +244,7 @@ class MongoDB(
         return start_member_writer(self, traffic, pod, writer)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
-        """Wait until each secondary has applied the primary's latest write, which implies that any rollback
-        is done.
-        """
+        """Wait until each secondary has finished any rollback and applied the primary's latest write."""
         super().await_caught_up(world, leader, replicas)
         primary_optime = max((member.applied for member in self.look().members if member.leads), default=None)
         if primary_optime is None:

@@ -63,9 +63,7 @@ class Member:
 
     @property
     def group_state(self) -> str:
-        """The member's Group Replication state, such as "ONLINE", or "without a majority" if it has lost
-        its quorum.
-        """
+        """The member's Group Replication state, such as "ONLINE", or "without a majority" if it has no quorum."""
         states = [peer["state"] for peer in self.group or ()]
         state = next((str(peer["state"]) for peer in self.group or () if peer["own"]), "OFFLINE")
         return "without a majority" if state == "ONLINE" and 2 * states.count("UNREACHABLE") >= len(states) else state

@@ -74,9 +74,7 @@ class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, Repor
         """Return the members that currently accept writes. Raise Unknown if there is none."""
 
     def demand_shape(self, view: View) -> None:
-        """Raise AccessDenied if the servers' topology does not match the profile, or if the account is
-        unsafe to use.
-        """
+        """Raise AccessDenied if the topology does not match the profile, or the account is unsafe to use."""
         for member in view.members:
             self.client.demand_harmless(member)
             if member.in_galera != self.entry.galera:
@@ -195,9 +193,7 @@ class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, Repor
         )
 
     def await_copies(self, within: float, reason: str, remedy: str = "") -> None:
-        """Write a marker row, and wait until every member has it. Raise Unknown with `reason` after
-        `within` seconds.
-        """
+        """Write a marker row, and raise Unknown with `reason` unless all members have it in `within` seconds."""
         if not self._table.mark(self._writable_member_ips()[0]):
             return  # the table itself is lost, which the check for lost writes will report
 

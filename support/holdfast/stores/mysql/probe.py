@@ -42,9 +42,7 @@ class Writer(BlockingProbe[Connection]):
         return connect(self._settings, self.within)
 
     def send(self, connection: Connection, seq: int) -> Result:
-        """Insert and commit the row with sequence number `seq`, unless the server is a replica or commits
-        are stuck.
-        """
+        """Insert and commit row number `seq`, unless the server is a replica or earlier commits are stuck."""
         try:
             connection.select_db(self._settings["database"])  # replication filters go by the default database
             identity = begin(connection, self._settings)
@@ -67,6 +65,7 @@ class Writer(BlockingProbe[Connection]):
         connection.close()
 
     def socket_of(self, connection: Connection) -> socket.socket | None:
+        """Return the connection's underlying socket, or None if it is closed."""
         sock: socket.socket | None = connection._sock
         return sock
 

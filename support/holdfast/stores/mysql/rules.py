@@ -39,7 +39,7 @@ def check_manifests(workload: DeclaredWorkload, server: Json, topology: Mapping[
     if topology.get("failover_by") == "mariadb-operator":
         yield from _detect_weak_replication_of_operator(workload.settings(server), data_promises)
     if not topology:
-        text = "there is no automatic failover: writes stop until its primary is back"
+        text = "there is no automatic failover: writes stop until the primary is back"
         yield as_guess(general.NO_FAILOVER.found(text, ("DB-102",)), unless=workload.size == 1)
 
 

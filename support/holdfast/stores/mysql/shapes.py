@@ -90,9 +90,7 @@ class Replicated(InPods, Store, NeedsBootstrap, ReportsOtherRisks):
         return primaries
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Return the primary, which is the only writable member that is not a replica, and any replication
-        problems.
-        """
+        """Query every member, and return the primary along with any replication problems."""
         del deadline  # each query has its own short timeout
         view = self.view()
         primaries = self._primaries(view)

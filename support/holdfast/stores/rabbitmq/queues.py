@@ -90,9 +90,7 @@ class Queue:
         return from_policy if from_argument is None else from_argument
 
     def arguments_of_copy(self, name: str) -> dict[str, Any]:
-        """Return the arguments for a test queue `name` that is as durable as this one, but drops and
-        forwards nothing.
-        """
+        """Return arguments for a test queue that is as durable as this one, but drops and forwards nothing."""
         is_quorum = self.type == "quorum"
         arguments: dict[str, Any] = {}
         for key in _COPIED_SETTINGS:
@@ -159,9 +157,7 @@ def _policy_applies(policy: Mapping[str, Any], queue_name: str, queue_type: str)
 
 
 def unfit(policy: Mapping[str, Any]) -> list[str]:
-    """Return the settings of a policy that would make the test queue drop messages, or federate with
-    another broker.
-    """
+    """Return the policy's settings that would make the test queue drop messages or use federation."""
     too_low = [
         f"{key} {policy[key]}" for key, minimum in _MIN_POLICY_LIMITS.items() if 0 <= policy.get(key, minimum) < minimum
     ]

@@ -185,9 +185,7 @@ class Servers:
         )
 
     def _get_concurrently(self, requests: Sequence[tuple[Pod, str]]) -> list[Any]:
-        """Fetch each (pod, path) from the management API. Each result is JSON, None if not found, or a
-        `Silent` error.
-        """
+        """Fetch each (pod, path) from the management API. A result is JSON, None if not found, or an exception."""
         entry = self._entry
         credentials = f"{self.login['user']}:{self.login['password']}"
         headers = {"authorization": f"Basic {base64.b64encode(credentials.encode()).decode()}"}
@@ -210,9 +208,7 @@ class Servers:
         return results
 
     def _parse_response(self, pod: Pod, path: str, response: Mapping[str, Any]) -> Any:
-        """Return a response's JSON, None for an unknown path, or a `Silent` error. Raise AccessDenied on
-        401 or 403.
-        """
+        """Return the JSON, None for an unknown path, or an exception object. Raise AccessDenied on 401 or 403."""
         status, text = response.get("status"), response.get("text", "")
         if status in (401, 403):
             observation = f"the management API of {pod.name} returned {status} {text}".strip()

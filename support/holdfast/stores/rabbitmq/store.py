@@ -383,9 +383,7 @@ class RabbitMq(
         return merged
 
     def _queue_findings(self) -> list[Finding]:
-        """Return the findings of the application queues, and of any other queue that would lose messages in
-        a fault.
-        """
+        """Return the findings of the application queues, and of others that would lose messages in a fault."""
         servers = self._servers
         queues = self._fetch_application_queues()
         persistent = self.entry.persistent is not False
@@ -458,9 +456,7 @@ class RabbitMq(
             self._reject_policy_settings(unfit(declared.policy))
 
     def _reject_policy_settings(self, settings: Sequence[str]) -> None:
-        """Raise Unknown if `settings` is not empty. They are policy settings that are unsuitable for the
-        test queue.
-        """
+        """Raise Unknown to report these policy settings as unsuitable for the test queue, if there are any."""
         if settings:
             raise Unknown(
                 Explanation(

@@ -90,9 +90,7 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
         self._probe_settings: dict[str, Any] = {}  # set by `write`
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Query every member, and return the leader along with any disagreement, and any missing or lagging
-        members.
-        """
+        """Query every member, and return the leader, any disagreement, and any missing or lagging members."""
         del deadline  # each request has its own short timeout
         pods = [pod for pod in self.pods() if not pod.leaving]
         statuses: dict[str, Any] = {}
