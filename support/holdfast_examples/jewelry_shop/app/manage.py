@@ -1,4 +1,4 @@
-"""Django's command line; `python manage.py showmigrations --plan` is what the contract promises."""
+"""Django's command line. The tests run `python manage.py showmigrations --plan` to list the migrations."""
 
 import os
 import sys

@@ -1,4 +1,4 @@
-"""Which workers the status page names: neither a move of the cache nor a slow reconnect says anything of them."""
+"""The health page must list the Celery workers even after a Redis failover or a slow reconnect."""
 
 from __future__ import annotations
 
@@ -17,21 +17,21 @@ TWO = [{"celery@a": {"ok": "pong"}}, {"celery@b": {"ok": "pong"}}]
 
 
 class QueueBroken(Exception):
-    """What the queue's library raises on a connection whose server is gone."""
+    """Stands in for the error that kombu raises on a connection whose server is gone."""
 
 
 class Control:
-    """Plays one ping after the other: a list of answers, in which an exception is raised."""
+    """A fake of Celery's control API. Each ping replays one list of replies, and raises any exception in it."""
 
     def __init__(self) -> None:
         self.pings = []
 
     def ping(self, timeout, callback):
         assert timeout > 0
-        for answer in self.pings.pop(0):
-            if isinstance(answer, Exception):
-                raise answer
-            callback(answer)
+        for reply in self.pings.pop(0):
+            if isinstance(reply, Exception):
+                raise reply
+            callback(reply)
 
 
 @pytest.fixture
@@ -52,14 +52,14 @@ def workers(monkeypatch, control):
     spec.loader.exec_module(module)
     module._PING_LIMIT_S = HUNG_S
     yield module
-    module._pinging.shutdown()
+    module._ping_executor.shutdown()
 
 
 @pytest.mark.parametrize(
     ("pings", "named"),
     [
         ([TWO], ["a", "b"]),
-        ([[QueueBroken()], TWO], ["a", "b"]),  # kept since before the cache had another master
+        ([[QueueBroken()], TWO], ["a", "b"]),  # a connection from before a Redis failover
         ([[OSError()], TWO], ["a", "b"]),
         ([[TWO[0], QueueBroken()], TWO], ["a", "b"]),
         ([[QueueBroken()], [QueueBroken()]], None),
@@ -67,28 +67,30 @@ def workers(monkeypatch, control):
         ([[QueueBroken()], []], []),
     ],
 )
-def test_a_broken_connection_is_asked_once_more(workers, control, pings, named):
+def test_the_ping_is_retried_once_after_a_connection_error(workers, control, pings, expected):
     control.pings = list(pings)
-    assert workers.answering() == named
+    assert workers.answering() == expected
     assert not control.pings, "every ping that was to be made was made"
 
 
 @pytest.mark.parametrize(("heard", "named"), [(TWO, ["a", "b"]), ([], None)])
-def test_answers_count_although_the_ping_still_listens_at_the_limit(workers, control, monkeypatch, heard, named):
+def test_replies_count_even_if_the_ping_is_still_listening_at_the_timeout(
+    workers, control, monkeypatch, replies, expected
+):
     listening, over = threading.Event(), threading.Event()
 
     def ping(timeout, callback):
-        for answer in heard:
-            callback(answer)
+        for reply in replies:
+            callback(reply)
         listening.set()
         over.wait(HUNG_S)
 
-    def submit(*call, real=workers._pinging.submit):
+    def submit(*call, real=workers._ping_executor.submit):
         future = real(*call)
         assert listening.wait(HUNG_S)
         return future
 
     control.ping, workers._PING_LIMIT_S = ping, 0
-    monkeypatch.setattr(workers._pinging, "submit", submit)
-    assert workers.answering() == named
+    monkeypatch.setattr(workers._ping_executor, "submit", submit)
+    assert workers.answering() == expected
     over.set()

@@ -1,4 +1,4 @@
-"""Answers that all addresses of the API give alike."""
+"""Helpers for pagination and formatting that all API views share."""
 
 from collections.abc import Callable
 from datetime import UTC, datetime
@@ -11,30 +11,28 @@ from rest_framework.pagination import PageNumberPagination
 from rest_framework.request import Request
 from rest_framework.response import Response
 
-CENT = Decimal("0.01")
 
-
-class _Pages(PageNumberPagination):
+class _Pagination(PageNumberPagination):
     page_size = 50
 
 
 def page_of(request: Request, rows: QuerySet[Any], as_dict: Callable[[Any], dict[str, Any]]) -> Response:
-    """One page of a list; must be called inside the transaction, because the rows are read here."""
-    pages = _Pages()
-    found: list[Model] = pages.paginate_queryset(rows, request) or []
-    return pages.get_paginated_response([as_dict(row) for row in found])
+    """Return the requested page of the rows. Call this inside the transaction, because it runs the query."""
+    paginator = _Pagination()
+    page: list[Model] = paginator.paginate_queryset(rows, request) or []
+    return paginator.get_paginated_response([as_dict(row) for row in page])
 
 
 def created(body: dict[str, Any]) -> Response:
-    """201 with the new thing."""
+    """Return a 201 response with this body."""
     return Response(body, status=status.HTTP_201_CREATED)
 
 
 def money(value: Decimal) -> str:
-    """Text with two decimals."""
+    """Format an amount with two decimal places."""
     return f"{value:.2f}"
 
 
 def moment(value: datetime | None) -> str | None:
-    """RFC 3339 in UTC."""
+    """Format a time as RFC 3339 in UTC, or return None for None."""
     return value.astimezone(UTC).isoformat().replace("+00:00", "Z") if value else None

@@ -1,4 +1,4 @@
-"""The switch `as_published`: the API as the published shop has it, without what only this example offers."""
+"""Implements the switch `as_published`, which makes this example's API behave like the published (upstream) shop's."""
 
 import json
 import re
@@ -13,49 +13,52 @@ from shop.sabotage import sabotaged
 
 Body = dict[str, Any]
 
-_ABSENT = re.compile(
+_EXAMPLE_ONLY_PATHS = re.compile(
     r"/api/(platform|jobs|pricing|reports|pos/drafts|inventory/export|sales/[^/]+/receipt)/|/dashboard/|/accounts/"
 )
-_HEADERS = ("X-Served-By", "X-Confirmed-By", "X-Request-ID")
-_NEED_TENANT = ("/api/inventory/categories/create/", "/api/inventory/items/create/")
+_EXAMPLE_ONLY_HEADERS = ("X-Served-By", "X-Confirmed-By", "X-Request-ID")
+_PATHS_REQUIRING_TENANT = ("/api/inventory/categories/create/", "/api/inventory/items/create/")
 
 
-def _without(body: Body, *names: str) -> Body:
+def _without_fields(body: Body, *names: str) -> Body:
     return {name: value for name, value in body.items() if name not in names}
 
 
-def _renamed(body: Body, **names: str) -> Body:
+def _rename_fields(body: Body, **names: str) -> Body:
+    """Return a copy of the body with fields renamed, given as old="new"."""
     return {names.get(name, name): value for name, value in body.items()}
 
 
 def _rows_without(name: str) -> Callable[[Body], Body]:
-    return lambda body: body | {"results": [_without(row, name) for row in body["results"]]}
+    """Return a function that removes the field `name` from every row of a list response."""
+    return lambda body: body | {"results": [_without_fields(row, name) for row in body["results"]]}
 
 
-def _checks(body: Body) -> Body:
+def _convert_health_checks(body: Body) -> Body:
+    """Convert a /health/detailed/ body in place to the published shop's status values and worker names."""
     for check in body["checks"].values():
         check["status"] = "healthy" if check["status"] == "ok" else "unhealthy"
     body["checks"]["celery"]["workers"] = [f"celery@{name}" for name in body["checks"]["celery"]["workers"]]
     return body
 
 
-# By path, for good answers and for the health pages.
-_FORMS: dict[str, Callable[[Body], Body]] = {
-    "/health/": lambda body: _without(body, "pod") | {"version": "unset"},
+# By path pattern. They apply to successful responses, and to a 503 from the health endpoints.
+_CONVERTERS: dict[str, Callable[[Body], Body]] = {
+    "/health/": lambda body: _without_fields(body, "pod") | {"version": "unset"},
     "/health/ready/": lambda body: {"status": body["status"]},
-    "/health/detailed/": _checks,
-    "/api/user/profile/": lambda body: _renamed(body, tenant_id="tenant", branch_id="branch"),
-    "/api/inventory/items/create/": lambda body: _without(body, "id"),
+    "/health/detailed/": _convert_health_checks,
+    "/api/user/profile/": lambda body: _rename_fields(body, tenant_id="tenant", branch_id="branch"),
+    "/api/inventory/items/create/": lambda body: _without_fields(body, "id"),
     "/api/pos/terminals/": lambda body: {"terminals": body["results"]},
     "/api/pos/search/products/": _rows_without("cost_price"),
-    "/api/pos/sales/create/": lambda body: _renamed(body, discount_amount="discount"),
+    "/api/pos/sales/create/": lambda body: _rename_fields(body, discount_amount="discount"),
     "/api/sales/": _rows_without("items"),
-    "/api/sales/[^/]+/": lambda body: _renamed(body, discount_amount="discount"),
+    "/api/sales/[^/]+/": lambda body: _rename_fields(body, discount_amount="discount"),
 }
 
 
 class AsPublished:
-    """Refuses what the published shop refuses, and takes out of each answer what it does not tell."""
+    """Middleware that rejects what the published shop rejects, and strips responses of what it does not return."""
 
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponse]) -> None:
         if not sabotaged("as_published"):
@@ -63,35 +66,42 @@ class AsPublished:
         self._get_response = get_response
 
     def __call__(self, request: HttpRequest) -> HttpResponse:
-        """One request."""
-        if _ABSENT.match(request.path):
+        """Handle a request, and convert the response to the published shop's format."""
+        if _EXAMPLE_ONLY_PATHS.match(request.path):
             return not_found(request)
-        if field := _mistaken_field(request):
+        if field := _find_missing_field(request):
             return JsonResponse({field: ["A value is required."]}, status=400)
-        answer = self._get_response(request)
-        for name in _HEADERS:
-            del answer.headers[name]
+        response = self._get_response(request)
+        for name in _EXAMPLE_ONLY_HEADERS:
+            del response.headers[name]
         if request.path == "/metrics":
-            answer.content = re.sub(rb"(?m)^(# \w+ )?shop_.*\n", b"", answer.content)
-        elif answer.headers.get("Content-Type", "").startswith("application/json"):
-            answer.content = json.dumps(_told(request.path, answer.status_code, json.loads(answer.content)))
-        answer.headers["Content-Length"] = str(len(answer.content))
-        return answer
+            response.content = re.sub(rb"(?m)^(# \w+ )?shop_.*\n", b"", response.content)
+        elif response.headers.get("Content-Type", "").startswith("application/json"):
+            response.content = json.dumps(
+                _convert_body(request.path, response.status_code, json.loads(response.content))
+            )
+        response.headers["Content-Length"] = str(len(response.content))
+        return response
 
 
-def _mistaken_field(request: HttpRequest) -> str:
+def _find_missing_field(request: HttpRequest) -> str:
+    """Return the name of a field for which the published shop requires a value that the request lacks, or ""."""
     try:
         sent = dict(json.loads(request.body))
     except (ValueError, TypeError):
         return ""
-    if request.path in _NEED_TENANT and not sent.get("tenant"):
+    if request.path in _PATHS_REQUIRING_TENANT and not sent.get("tenant"):
         return "tenant"
     return "discount_type" if sent.get("discount_type", "") is None else ""
 
 
-def _told(path: str, status: int, body: Any) -> Any:
+def _convert_body(path: str, status: int, body: Any) -> Any:
+    """Convert a JSON response body to what the published shop would return for this path and status."""
     if status < 300 or (status == 503 and path.startswith("/health/")):
-        return next((form(body) for pattern, form in _FORMS.items() if re.fullmatch(pattern, path)), body)
+        for pattern, convert in _CONVERTERS.items():
+            if re.fullmatch(pattern, path):
+                return convert(body)
+        return body
     if "available" in body:
         return {"detail": f"Too few in stock. Available: {body['available']}, Requested: {body['requested']}"}
     return {"detail": "The request failed."} if status >= 500 else body

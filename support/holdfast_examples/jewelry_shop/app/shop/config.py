@@ -1,4 +1,4 @@
-"""Settings from the environment, read once at start; a value that cannot be read ends the process with one line."""
+"""Reads the settings from environment variables at startup. An invalid value ends the process with a short error."""
 
 import sys
 from typing import Annotated
@@ -29,13 +29,13 @@ SWITCHES = frozenset(
     }
 )
 
-_WATCHER_PORT = 26379
+_SENTINEL_PORT = 26379
 
 Words = Annotated[list[str], NoDecode]
 
 
 class Config(BaseSettings):
-    """Everything that the shop's processes are told from outside; names are those of ConfigMap and Secrets."""
+    """The settings of all of the shop's processes, named as in the ConfigMap and the Secrets."""
 
     model_config = SettingsConfigDict(extra="ignore", frozen=True)
 
@@ -88,27 +88,28 @@ class Config(BaseSettings):
 
     @property
     def watchers(self) -> list[tuple[str, int]]:
-        """Addresses of the cache's watchers."""
+        """The (host, port) of each Redis Sentinel."""
         parts = (text.partition(":") for text in self.redis_sentinels)
-        return [(host, int(port or _WATCHER_PORT)) for host, _, port in parts]
+        return [(host, int(port or _SENTINEL_PORT)) for host, _, port in parts]
 
     @field_validator("django_allowed_hosts", "redis_sentinels", "shop_switch", mode="before")
     @classmethod
-    def _split(cls, value: object) -> object:
+    def _split_on_commas(cls, value: object) -> object:
         if isinstance(value, str):
             return [word.strip() for word in value.split(",") if word.strip()]
         return value
 
     @field_validator("log_level")
     @classmethod
-    def _known_level(cls, value: str) -> str:
+    def _validate_log_level(cls, value: str) -> str:
         if value not in {"DEBUG", "INFO", "WARNING", "ERROR"}:
             raise ValueError("must be DEBUG, INFO, WARNING or ERROR")
         return value
 
     @field_validator("shop_switch")
     @classmethod
-    def _known_switches(cls, value: list[str]) -> list[str]:
+    def _validate_switches(cls, value: list[str]) -> list[str]:
+        """Reject any name that is not a known sabotage switch."""
         unknown = sorted(set(value) - SWITCHES)
         if unknown:
             raise ValueError(f"unknown word {unknown[0]!r}")
@@ -116,7 +117,7 @@ class Config(BaseSettings):
 
 
 def load_config() -> Config:
-    """The configuration; exits with one line naming the first unreadable setting (not its value)."""
+    """Load the settings, or exit with a message that names the first invalid one, but not its value."""
     try:
         return Config()
     except ValidationError as error:

@@ -1,4 +1,4 @@
-"""Every refusal in one place: which exception becomes which answer."""
+"""Maps exceptions to HTTP error responses."""
 
 import logging
 import sys
@@ -22,7 +22,7 @@ from shop.request import present_request
 
 
 class Refusal(Exception):
-    """An answer that ends the request: a status and a JSON body."""
+    """An exception that ends the request with the given HTTP status and JSON body."""
 
     def __init__(self, status: int, body: dict[str, Any]) -> None:
         super().__init__(body)
@@ -31,12 +31,15 @@ class Refusal(Exception):
 
 
 def refused(detail: str) -> Refusal:
-    """400 with a sentence."""
+    """Return an exception that rejects the request with a 400 and this message."""
     return Refusal(400, {"detail": detail})
 
 
 def unavailable(error: str, reason: str) -> HttpResponse:
-    """503; the outcome is unknown from the moment on that COMMIT was sent."""
+    """Log and count an outage error, and return its 503 response.
+
+    The body's `outcome` is "unknown" if COMMIT was already sent, and otherwise "not_done".
+    """
     state = present_request()
     outcome, request_id = "not_done", ""
     if state is not None:
@@ -50,15 +53,16 @@ def unavailable(error: str, reason: str) -> HttpResponse:
 
 
 def answer_to(error: BaseException) -> HttpResponse | None:
-    """The answer for an exception that the shop expects, else None."""
+    """Return the HTTP response for a rejection or a database or cache outage, or None for any other exception."""
     if isinstance(error, Refusal):
         return JsonResponse(error.body, status=error.status)
     if isinstance(error, IntegrityError) or not isinstance(error, DatabaseError | psycopg.Error):
-        return _cache_answer(error)
-    return _database_answer(error)
+        return _cache_error_response(error)
+    return _database_error_response(error)
 
 
-def _database_answer(error: BaseException) -> HttpResponse | None:
+def _database_error_response(error: BaseException) -> HttpResponse | None:
+    """Return a 503 if the error means that the database is unavailable or read-only, and otherwise None."""
     cause = error if isinstance(error, psycopg.Error) else error.__cause__
     if isinstance(cause, psycopg.errors.ReadOnlySqlTransaction):
         return unavailable("database_read_only", "connected to a follower: read-only transaction")
@@ -66,41 +70,46 @@ def _database_answer(error: BaseException) -> HttpResponse | None:
         return unavailable("database_unavailable", database_reason() or "all connections to the database are in use")
     if not isinstance(cause, psycopg.OperationalError | psycopg.InterfaceError | type(None)):
         return None
-    return unavailable("database_unavailable", _database_reason(cause))
+    return unavailable("database_unavailable", _describe_database_error(cause))
 
 
-def _database_reason(cause: BaseException | None) -> str:
+def _describe_database_error(cause: BaseException | None) -> str:
+    """Return the one-line `reason` that a 503 response gives for this database error."""
     if isinstance(cause, DeadlineExceededError):
         return f"no answer from the database within {config.db_deadline_s:g} s"
     if isinstance(cause, psycopg.errors.LockNotAvailable):
         return "another sale holds the goods for too long"
-    first_line = str(cause).strip().splitlines()
-    return first_line[0] if first_line else "no connection to the database"
+    lines = str(cause).strip().splitlines()
+    return lines[0] if lines else "no connection to the database"
 
 
-def _cache_answer(error: BaseException) -> HttpResponse | None:
+def _cache_error_response(error: BaseException) -> HttpResponse | None:
+    """Return a 503 if this is a Redis error, and otherwise None."""
     if isinstance(error, ConnectionInterrupted | RedisError):
         return unavailable("cache_unavailable", "no cache master answers")
     return None
 
 
 def not_found(_request: HttpRequest, exception: Exception | None = None) -> HttpResponse:  # noqa: ARG001 - Django names it
-    """JSON for unknown paths too."""
+    """Return a 404 in JSON, in place of Django's HTML page."""
     return JsonResponse({"detail": "Not found."}, status=404)
 
 
 def bad_request(_request: HttpRequest, exception: Exception | None = None) -> HttpResponse:
-    """An unknown host name, for example."""
+    """Return a 400 in JSON, for example for an unknown host name, or a 413 if the body is too large."""
     status = 413 if isinstance(exception, RequestDataTooBig) else 400
     return JsonResponse({"detail": "The request cannot be accepted as sent."}, status=status)
 
 
 def internal(_request: HttpRequest) -> HttpResponse:
-    """Django's last resort; exceptions of other middleware arrive here, so the expected ones are looked at again."""
+    """Log an unhandled exception, and return a 500 in JSON.
+
+    Exceptions from other middleware also arrive here, so expected ones still get their usual response.
+    """
     error = sys.exc_info()[1]
-    answer = answer_to(error) if error is not None else None
-    if answer is not None:
-        return answer
+    response = answer_to(error) if error is not None else None
+    if response is not None:
+        return response
     state = present_request()
     if state is not None:
         state.error = "internal"

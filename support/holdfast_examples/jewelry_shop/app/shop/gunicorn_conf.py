@@ -1,4 +1,4 @@
-"""gunicorn: two processes with threads, the application loaded once before they part."""
+"""gunicorn's settings: two threaded worker processes, with the application loaded once before the fork."""
 
 import gc
 from typing import Any
@@ -9,8 +9,8 @@ from shop.config import config as settings  # `config` is a setting of gunicorn
 from shop.logs import LOGGING
 from shop.places import WAITING
 
-# Loading makes much that stays and little garbage: to look for that takes a quarter of the start, which comes just when
-# the processors are busy.
+# Imports create many long-lived objects and little garbage. Collecting it would take a quarter of the startup time,
+# and pods start just when the CPUs are busy.
 gc.disable()
 
 bind = "0.0.0.0:8000"
@@ -26,13 +26,16 @@ control_socket_disable = True
 
 
 def when_ready(_server: Any) -> None:
-    """What is loaded by now is never looked through again: no long pauses, and the processes go on sharing it."""
+    """Exempt all loaded objects from garbage collection, and turn it back on.
+
+    This avoids long pauses, and lets the forked workers keep sharing that memory.
+    """
     gc.freeze()
     gc.enable()
 
 
 def post_worker_init(_worker: Any) -> None:
-    """Threads and connections only after the fork: they do not survive one."""
+    """Start the health check threads in a new worker. Threads and connections would not survive the fork."""
     from shop.health.checker import start_checkers
     from shop.logs import log_start
 
@@ -41,6 +44,6 @@ def post_worker_init(_worker: Any) -> None:
 
 
 def child_exit(_server: Any, worker: Any) -> None:
-    """Forget the gauges of an ended process; its counters stay in the sum."""
+    """Drop the Prometheus gauges of a worker that has exited. Its counters still count towards the totals."""
     if settings.prometheus_multiproc_dir:
         multiprocess.mark_process_dead(worker.pid)

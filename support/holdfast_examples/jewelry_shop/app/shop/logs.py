@@ -1,4 +1,4 @@
-"""One JSON object per line on stdout, from every process of the shop image."""
+"""Logging for all of the shop's processes: one JSON object per line on stdout."""
 
 import logging
 import logging.config
@@ -10,14 +10,14 @@ from pythonjsonlogger.json import JsonFormatter
 from shop.config import config
 from shop.request import present_request
 
-_shop = logging.getLogger("shop")
+_logger = logging.getLogger("shop")
 
 
 class ShopFormatter(JsonFormatter):
-    """Adds what every line has; the event's own fields come through `extra`."""
+    """Formats log records as JSON with the common fields. An event's own fields are passed in `extra`."""
 
     def add_fields(self, log_data: dict[str, Any], record: logging.LogRecord, message_dict: dict[str, Any]) -> None:
-        """Build the line; order matters only to the human reader."""
+        """Add the time, level, pod, version and request id to a log line, in an order that is easy to read."""
         log_data["ts"] = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
         log_data["level"] = record.levelname
         log_data["service"] = config.shop_service
@@ -44,38 +44,38 @@ LOGGING: dict[str, Any] = {
         "shop": {"level": config.log_level},
         "gunicorn.error": {"level": "INFO", "propagate": True, "handlers": []},
         "celery": {"level": "INFO"},
-        # The periodic work would fill the log with a line for each sending.
+        # These would log a line for every periodic task.
         "celery.beat": {"level": "WARNING"},
         "celery.worker.strategy": {"level": "WARNING"},
         "celery.app.trace": {"level": "WARNING"},
         # Our middleware writes one line per request, with the cause; Django's own would be a second one.
         "django.request": {"level": "CRITICAL"},
         "django.security": {"level": "CRITICAL"},
-        # The pool complains about every attempt while the database is away; the checker says it once.
+        # The pool logs every failed attempt during an outage. The health checker logs the outage once.
         "psycopg.pool": {"level": "CRITICAL"},
     },
 }
 
 
 def configure_logging() -> None:
-    """For processes that are not started by Django or gunicorn."""
+    """Set up JSON logging in a process that neither Django nor gunicorn has started."""
     logging.config.dictConfig(LOGGING)
 
 
 def log_event(event: str, message: str, level: int = logging.INFO, **fields: Any) -> None:
-    """Write one event with its fields; never call it with a password, token, cookie, key or body."""
+    """Log a structured event. Never pass a password, token, cookie, key or request body."""
     exc_info = fields.pop("exc_info", None)
-    _shop.log(level, message, extra={"event": event, **fields}, exc_info=exc_info)
+    _logger.log(level, message, extra={"event": event, **fields}, exc_info=exc_info)
 
 
 def log_start() -> None:
-    """What this process is and what it was told, without secrets."""
-    told = {name: value for name, value in config.model_dump().items() if not _secret(name)}
+    """Log this process's service name, version, non-secret settings and active sabotages."""
+    settings = {name: value for name, value in config.model_dump().items() if not _is_secret_setting(name)}
     log_event("started", f"{config.shop_service} {config.app_version} started")
-    log_event("settings", "settings in use", settings=told)
+    log_event("settings", "settings in use", settings=settings)
     if config.shop_switch:
         log_event("sabotage_active", "deliberate defects are active", logging.WARNING, words=config.shop_switch)
 
 
-def _secret(name: str) -> bool:
+def _is_secret_setting(name: str) -> bool:
     return name.endswith(("_password", "_key"))

@@ -1,4 +1,4 @@
-"""The shop's own counters; django-prometheus brings those of the HTTP requests."""
+"""The shop's own Prometheus metrics. django-prometheus adds those for HTTP requests."""
 
 from prometheus_client import Counter, Gauge
 

@@ -1,4 +1,4 @@
-"""Around every request: its id, its deadline, its share of the process, its answer's headers and its log line."""
+"""The middleware that gives each request an id and a deadline, limits concurrency, and writes the access log."""
 
 import logging
 import re
@@ -17,62 +17,66 @@ from shop.places import Places
 from shop.request import RequestState, enter_request, new_request_id
 from shop.sabotage import sabotaged
 
-_TURN_S = 3.0  # seconds for which a request may wait for its turn; they count towards its deadline
-_GIVEN_ID = re.compile(r"[A-Za-z0-9_.-]{8,64}")
+_MAX_QUEUE_WAIT_S = 3.0  # this wait counts towards the request's deadline
+_VALID_REQUEST_ID = re.compile(r"[A-Za-z0-9_.-]{8,64}")
 _TRACEPARENT = re.compile(r"[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}")
 
 
 class RequestMiddleware:
-    """Counts the requests at work in this process and answers `busy` when there are too many."""
+    """Tracks and logs each request, and responds with a 503 `busy` if this process is handling too many."""
 
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponse]) -> None:
         self._get_response = get_response
-        self._places = Places(config.web_concurrent_max)
+        self._limiter = Places(config.web_concurrent_max)
 
     def __call__(self, request: HttpRequest) -> HttpResponse:
-        """One request."""
-        state = _state_of(request)
+        """Handle a request, add the response headers, and log it. Health and metrics bypass the concurrency limit."""
+        state = _new_request_state(request)
         enter_request(state)
         unlimited = request.path.startswith("/health/") or request.path == "/metrics"
         if not _host_allowed(request):
-            answer = bad_request(request)
+            response = bad_request(request)
         elif unlimited:
-            answer = self._get_response(request)
+            response = self._get_response(request)
         else:
-            answer = self._limited(request)
-        if not answer.streaming:
-            answer.headers["Content-Length"] = str(len(answer.content))
-        answer.headers["X-Request-ID"] = state.request_id
+            response = self._handle_with_limit(request)
+        if not response.streaming:
+            response.headers["Content-Length"] = str(len(response.content))
+        response.headers["X-Request-ID"] = state.request_id
         if config.shop_served_by:
-            answer.headers["X-Served-By"] = config.pod_name
+            response.headers["X-Served-By"] = config.pod_name
         if not sabotaged("as_published"):
-            _log(request, answer, state)
-        return answer
+            _log_request(request, response, state)
+        return response
 
     def process_exception(self, _request: HttpRequest, exception: Exception) -> HttpResponse | None:
-        """Expected refusals become answers; everything else goes on to `errors.internal`."""
+        """Return the response for an expected exception, or None to leave it to `errors.internal`."""
         return answer_to(exception)
 
-    def _limited(self, request: HttpRequest) -> HttpResponse:
-        with self._places.taken(0.0 if database_reason() else _TURN_S) as taken:  # nobody waits for what is away
-            if not taken:
+    def _handle_with_limit(self, request: HttpRequest) -> HttpResponse:
+        """Handle the request once a concurrency slot is free, or return a 503 if none becomes free in time."""
+        timeout = 0.0 if database_reason() else _MAX_QUEUE_WAIT_S  # do not queue while the database is down
+        with self._limiter.taken(timeout) as admitted:
+            if not admitted:
                 return unavailable("busy", database_reason() or "this instance has too many requests at work")
             if config.shop_delay_ms:
                 time.sleep(config.shop_delay_ms / 1000)
             return self._get_response(request)
 
 
-def _state_of(request: HttpRequest) -> RequestState:
-    given = request.headers.get("X-Request-ID", "")
+def _new_request_state(request: HttpRequest) -> RequestState:
+    """Create a request's state from its X-Request-ID and traceparent headers, generating an id if necessary."""
+    given_id = request.headers.get("X-Request-ID", "")
     trace = _TRACEPARENT.fullmatch(request.headers.get("traceparent", ""))
     return RequestState(
-        request_id=given if _GIVEN_ID.fullmatch(given) else new_request_id(),
-        kubelet=not given,
+        request_id=given_id if _VALID_REQUEST_ID.fullmatch(given_id) else new_request_id(),
+        kubelet=not given_id,
         trace_id=trace[1] if trace else "",
     )
 
 
 def _host_allowed(request: HttpRequest) -> bool:
+    """Return whether the Host header is acceptable. "localhost" is allowed only for the health endpoints."""
     if request.path == "/metrics":  # scrapers use the pod's address
         return True
     try:
@@ -82,21 +86,22 @@ def _host_allowed(request: HttpRequest) -> bool:
     return host != "localhost" or request.path.startswith("/health/")
 
 
-def _log(request: HttpRequest, answer: HttpResponse, state: RequestState) -> None:
-    # Only the kubelet's probes and direct callers come without an id: the front gives everybody one.
+def _log_request(request: HttpRequest, response: HttpResponse, state: RequestState) -> None:
+    """Write the access log line for a request."""
+    # The proxy gives every request an id, so only the kubelet's probes and other direct callers have none.
     level = logging.DEBUG if state.kubelet else logging.INFO
-    user = getattr(answer, "renderer_context", {}).get("request") if isinstance(answer, Response) else None
-    token = getattr(user, "auth", None)
+    api_request = getattr(response, "renderer_context", {}).get("request") if isinstance(response, Response) else None
+    token = getattr(api_request, "auth", None)
     resolved = request.resolver_match
     fields = {
         "method": request.method,
         "path": request.path,
         "route": resolved.route if resolved else "",
-        "status": answer.status_code,
+        "status": response.status_code,
         "duration_ms": round((time.monotonic() - state.started) * 1000, 1),
     }
     if token is not None:
         fields |= {"tenant_id": token.get("tenant_id"), "user_id": token.get("user_id")}
     if state.error:
         fields["error"] = state.error
-    log_event("request", f"{request.method} {request.path} {answer.status_code}", level, **fields)
+    log_event("request", f"{request.method} {request.path} {response.status_code}", level, **fields)

@@ -1,27 +1,31 @@
-"""How many requests one process works on, and how many more may wait for their turn."""
+"""Limits how many requests one process handles at once, and how many more may wait."""
 
 import threading
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
-# Requests that may wait in each process: three seconds of a rush, as they pile up while an instance starts beside it.
+# The queue size per process. It holds three seconds of a load spike, which pile up while another pod starts.
 WAITING = 24
 
 
 class Places:
-    """So many requests work at once; a bounded queue takes a burst, and everybody beyond it is refused at once."""
+    """A concurrency limit with a bounded queue. The queue absorbs bursts, and further requests are rejected
+    at once.
+    """
 
     def __init__(self, working: int, waiting: int = WAITING) -> None:
-        self._inside = threading.BoundedSemaphore(working + waiting)
-        self._working = threading.BoundedSemaphore(working)
+        self._admitted_slots = threading.BoundedSemaphore(working + waiting)
+        self._active_slots = threading.BoundedSemaphore(working)
 
     @contextmanager
     def taken(self, within: float) -> Iterator[bool]:
-        """Whether a request has got a place within so many seconds; it keeps the place while the block lasts."""
+        """Wait up to `within` seconds for a free slot, and yield whether one was acquired. Hold it until the block
+        ends.
+        """
         with ExitStack() as held:
-            for places, seconds in ((self._inside, 0.0), (self._working, within)):
-                if not places.acquire(timeout=seconds):
+            for semaphore, seconds in ((self._admitted_slots, 0.0), (self._active_slots, within)):
+                if not semaphore.acquire(timeout=seconds):
                     yield False
                     return
-                held.callback(places.release)
+                held.callback(semaphore.release)
             yield True

@@ -1,4 +1,4 @@
-"""What is known about the request that the present thread is working on."""
+"""The state of the HTTP request that the current thread is handling."""
 
 import time
 from contextvars import ContextVar
@@ -9,16 +9,16 @@ from shop.config import config
 
 
 def new_request_id() -> str:
-    """An id for a request that came without one."""
+    """Generate an id for a request that has none."""
     return uuid4().hex
 
 
 @dataclass
 class RequestState:
-    """Written along the way; read by the log, the error answers and the database connection."""
+    """Facts about one request, which logging, error responses and the database connection use."""
 
     request_id: str
-    kubelet: bool = False
+    kubelet: bool = False  # the request had no id, so it bypassed the proxy, as the kubelet's probes do
     trace_id: str = ""
     started: float = field(default_factory=time.monotonic)
     commit_sent: bool = False
@@ -28,19 +28,21 @@ class RequestState:
 
     @property
     def deadline(self) -> float:
-        """Moment on the monotonic clock after which nothing may wait for the database any more."""
+        """The monotonic time after which this request must not wait for the database any longer."""
         return self.started + config.db_deadline_s
 
 
-_present: ContextVar[RequestState | None] = ContextVar("request", default=None)
+_current_state: ContextVar[RequestState | None] = ContextVar("request", default=None)
 
 
 def present_request() -> RequestState | None:
-    """The request of this thread; None in workers and in threads of our own."""
-    return _present.get()
+    """Return the state of this thread's HTTP request, or None in Celery workers and background threads."""
+    return _current_state.get()
 
 
 def enter_request(state: RequestState) -> None:
-    """Make it the request of this thread. The next request of the thread replaces it, so nothing need be undone:
-    a streamed answer still belongs to its request after the view has returned."""
-    _present.set(state)
+    """Make this the state of the current thread's request, until the thread's next request replaces it.
+
+    It is deliberately not reset, because a streamed response still needs it after the view has returned.
+    """
+    _current_state.set(state)

@@ -1,10 +1,10 @@
-"""Deliberate defects for proving the tests. Each word has one guarded place in the code; none is active by default."""
+"""Switches for deliberate defects, which prove that the tests can fail. All are off by default."""
 
 from shop.config import SWITCHES, config
 
 
-def sabotaged(word: str) -> bool:
-    """True if the defect of that name is switched on; KeyError for a name that is not in the catalogue."""
-    if word not in SWITCHES:
-        raise KeyError(word)
-    return word in config.shop_switch
+def sabotaged(switch: str) -> bool:
+    """Return whether the deliberate defect with this name is switched on. Raise KeyError for an unknown name."""
+    if switch not in SWITCHES:
+        raise KeyError(switch)
+    return switch in config.shop_switch

@@ -19,7 +19,7 @@ USE_TZ = True
 TIME_ZONE = "UTC"
 USE_I18N = False
 APPEND_SLASH = False
-DATA_UPLOAD_MAX_MEMORY_SIZE = 1024 * 1024  # the front allows the same
+DATA_UPLOAD_MAX_MEMORY_SIZE = 1024 * 1024  # the same limit as in nginx
 LOGGING_CONFIG = "logging.config.dictConfig"
 
 INSTALLED_APPS = [
@@ -49,8 +49,9 @@ TEMPLATES: list[dict[str, Any]] = []
 PROMETHEUS_EXPORT_MIGRATIONS = False  # it would connect to the database at start
 
 
-def _database(user: str, password: str, smallest: int, largest: int) -> dict[str, Any]:
-    server = {
+def _database_settings(user: str, password: str, min_pool_size: int, max_pool_size: int) -> dict[str, Any]:
+    """Build an entry of Django's DATABASES for this role, with a connection pool and short timeouts."""
+    server_timeouts = {
         "statement_timeout": "5s",
         "lock_timeout": "3s",
         "idle_in_transaction_session_timeout": "15s",
@@ -66,12 +67,12 @@ def _database(user: str, password: str, smallest: int, largest: int) -> dict[str
         "OPTIONS": {
             "pool": {
                 "connection_class": DeadlineConnection,
-                "min_size": smallest,
-                "max_size": largest,
+                "min_size": min_pool_size,
+                "max_size": max_pool_size,
                 "timeout": config.db_pool_wait_s,
                 "max_idle": 60,
                 "max_lifetime": 300,
-                # Whoever waits for a connection does not start a new attempt: they go on for as long as anybody waits.
+                # A waiting request does not trigger a new connection attempt, so the pool must keep retrying.
                 "reconnect_timeout": 60,
             },
             "connect_timeout": 2,
@@ -80,7 +81,7 @@ def _database(user: str, password: str, smallest: int, largest: int) -> dict[str
             "keepalives_interval": 1,
             "keepalives_count": 2,
             "application_name": config.pod_name,
-            "options": " ".join(f"-c {name}={value}" for name, value in server.items()),
+            "options": " ".join(f"-c {name}={value}" for name, value in server_timeouts.items()),
         },
     }
 
@@ -89,13 +90,13 @@ def _database(user: str, password: str, smallest: int, largest: int) -> dict[str
 _WORKER_POOL_MAX = 2
 _pool_max = _WORKER_POOL_MAX if config.shop_service == "celery-worker" else config.db_pool_max
 DATABASES = {
-    "default": _database(config.postgres_user, config.postgres_password, 1, _pool_max),
-    "platform": _database(config.postgres_platform_user, config.postgres_platform_password, 0, 1),
+    "default": _database_settings(config.postgres_user, config.postgres_password, 1, _pool_max),
+    "platform": _database_settings(config.postgres_platform_user, config.postgres_platform_password, 0, 1),
 }
 DATABASE_ROUTERS = ["shop.database.router.ShopRouter"]
 
 
-# redis-py would try ten times by itself and so hide for seconds that there is no master.
+# By default redis-py retries ten times, which would hide a missing primary for seconds.
 REDIS_CONNECTION = {
     "socket_connect_timeout": config.redis_timeout_s,
     "socket_timeout": config.redis_timeout_s / 2,
@@ -112,7 +113,7 @@ if config.redis_use_sentinel:
 CACHES = {
     "default": {
         "BACKEND": "django_redis.cache.RedisCache",
-        # A list of one: given as a plain text, the Sentinel client would also read from followers.
+        # This must be a list. With a plain string, the Sentinel client would also read from replicas.
         "LOCATION": [
             f"redis://{config.redis_master_name if config.redis_use_sentinel else config.redis_first_host}/0",
         ],

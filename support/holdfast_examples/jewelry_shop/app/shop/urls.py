@@ -1,4 +1,4 @@
-"""All addresses."""
+"""The application's URL routes."""
 
 from django.urls import path
 from django_prometheus.exports import ExportToDjangoView

@@ -1,4 +1,4 @@
-"""What gunicorn loads."""
+"""The WSGI application that gunicorn loads."""
 
 import os
 from importlib import import_module
@@ -7,6 +7,6 @@ from django.core.wsgi import get_wsgi_application
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "shop.settings")
 application = get_wsgi_application()
-# Loaded before the processes part: shared memory, and no slow first request.
+# Import these before the fork, so that the workers share their memory and the first request is not slow.
 for module in ("shop.urls", "celery.app.amqp", "celery.app.control", "encodings.idna"):
     import_module(module)

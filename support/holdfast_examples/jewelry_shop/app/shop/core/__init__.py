@@ -1,1 +1,1 @@
-"""Shops, their branches and people; signing in; the platform's own addresses."""
+"""Tenants, branches, users, authentication, and the platform administrator's API."""

@@ -1,4 +1,4 @@
-"""Signing in and the tokens that it gives."""
+"""The API for signing in, refreshing JWTs, and reading the user's profile."""
 
 import logging
 from datetime import timedelta
@@ -25,22 +25,22 @@ _CLAIMS = ("username", "email", "role", "tenant_id", "branch_id", "language", "t
 
 
 class Credentials(serializers.Serializer):
-    """What a sign-in sends."""
+    """The request body of a sign-in."""
 
     username = serializers.CharField(max_length=150)
     password = serializers.CharField(max_length=200, trim_whitespace=False)
 
 
 def sign_in(username: str, password: str) -> User:
-    """The user, with the sign-in noted; AuthenticationFailed otherwise, and then nothing is written.
+    """Check the password, update `last_login`, and return the user. Raise AuthenticationFailed without any write.
 
-    The shop is not known yet, so this looks over the platform's connection. The password is compared between two
-    transactions: it takes far longer than they do.
+    The tenant is not known yet, so this uses the platform connection. The password is checked between two transactions,
+    because hashing takes far longer than they do.
     """
     with platform_transaction():
         user = User.objects.using("platform").filter(username=username).first()
-    right = user is not None and (sabotaged("any_password") or check_password(password, user.password))
-    if user is None or not right:
+    password_ok = user is not None and (sabotaged("any_password") or check_password(password, user.password))
+    if user is None or not password_ok:
         log_event("sign_in", "sign-in refused", logging.WARNING)
         raise AuthenticationFailed("No account with this name and password.")
     with platform_transaction():
@@ -49,7 +49,8 @@ def sign_in(username: str, password: str) -> User:
     return user
 
 
-def _tokens(user_claims: dict[str, Any]) -> dict[str, str]:
+def _issue_tokens(user_claims: dict[str, Any]) -> dict[str, str]:
+    """Return a new access token and refresh token with these claims."""
     now = timezone.now()
     refresh = RefreshToken()
     for name, value in user_claims.items():
@@ -60,45 +61,45 @@ def _tokens(user_claims: dict[str, Any]) -> dict[str, str]:
     return {"access": str(access), "refresh": str(refresh)}
 
 
-class _Open(APIView):
-    """Addresses that are called without a token; a wrong one in the header must not matter."""
+class _PublicView(APIView):
+    """The base of views that need no token, and that ignore an invalid one."""
 
     authentication_classes = ()
     permission_classes = ()
 
     def get_authenticate_header(self, _request: Request) -> str:
-        """Makes a failed sign-in 401 and not 403."""
+        """Return the WWW-Authenticate header, which makes a failed sign-in a 401 instead of a 403."""
         return 'Bearer realm="api"'
 
 
-class Login(_Open):
+class Login(_PublicView):
     """POST /api/auth/login/"""
 
     def post(self, request: Request) -> Response:
-        """Tokens for the right password."""
+        """Check the user name and password, and return new tokens and the user's profile."""
         if sabotaged("log_credentials"):
             log_event("sign_in", "sign-in asked for", body=dict(request.data))
-        asked = Credentials(data=request.data)
-        asked.is_valid(raise_exception=True)
-        user = sign_in(**asked.validated_data)
-        shown = user.as_dict()
-        claims = {"user_id": user.id, **{name: shown[name] for name in _CLAIMS}}
-        return Response({**_tokens(claims), "user": shown, "mfa_required": False})
+        body = Credentials(data=request.data)
+        body.is_valid(raise_exception=True)
+        user = sign_in(**body.validated_data)
+        profile = user.as_dict()
+        claims = {"user_id": user.id, **{name: profile[name] for name in _CLAIMS}}
+        return Response({**_issue_tokens(claims), "user": profile, "mfa_required": False})
 
 
-class Refresh(_Open):
+class Refresh(_PublicView):
     """POST /api/auth/refresh/"""
 
     def post(self, request: Request) -> Response:
-        """New tokens with the claims of the old one."""
-        text = request.data.get("refresh")
-        if not text:
+        """Exchange a refresh token for new tokens with the same claims."""
+        encoded_token = request.data.get("refresh")
+        if not encoded_token:
             raise serializers.ValidationError({"refresh": ["This field is required."]})
         try:
-            old = RefreshToken(text)
+            old_token = RefreshToken(encoded_token)
         except TokenError as error:
             raise InvalidToken(str(error)) from error
-        return Response(_tokens({name: old[name] for name in ("user_id", *_CLAIMS)}))
+        return Response(_issue_tokens({name: old_token[name] for name in ("user_id", *_CLAIMS)}))
 
 
 class Profile(APIView):
@@ -107,7 +108,7 @@ class Profile(APIView):
     permission_classes = (SignedIn,)
 
     def get(self, request: Request) -> Response:
-        """The caller as stored."""
+        """Return the signed-in user's profile from the database."""
         if request.auth.get("role") == User.PLATFORM_ADMIN:
             with platform_transaction():
                 user = User.objects.using("platform").filter(id=request.auth["user_id"]).first()

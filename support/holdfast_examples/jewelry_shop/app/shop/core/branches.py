@@ -1,4 +1,4 @@
-"""Branches of a shop."""
+"""The API for a shop's branches."""
 
 from typing import Any
 from uuid import UUID
@@ -19,7 +19,7 @@ from shop.sabotage import sabotaged
 
 
 class BranchBody(serializers.Serializer):
-    """What describes a branch."""
+    """The request body for a new branch."""
 
     name = serializers.CharField(max_length=120)
     address = serializers.CharField(max_length=300, required=False, allow_blank=True, default="")
@@ -32,17 +32,17 @@ class Branches(APIView):
     permission_classes = (ShopMemberManagersWrite,)
 
     def get(self, request: Request) -> Response:
-        """The shop's branches."""
+        """List the shop's branches."""
         with open_shop(request.user) as shop:
             return page_of(request, rows_of(Branch, shop).order_by("created_at", "id"), Branch.as_dict)
 
     def post(self, request: Request) -> Response:
-        """A new branch."""
-        asked = BranchBody(data=request.data)
-        asked.is_valid(raise_exception=True)
+        """Create a branch."""
+        body = BranchBody(data=request.data)
+        body.is_valid(raise_exception=True)
         with open_shop(request.user) as shop:
             try:
-                branch = Branch.objects.create(tenant_id=shop.id, **asked.validated_data)
+                branch = Branch.objects.create(tenant_id=shop.id, **body.validated_data)
             except IntegrityError as error:
                 raise ValidationError({"name": ["The shop has a branch of this name already."]}) from error
         return created(branch.as_dict())
@@ -52,7 +52,7 @@ class OneBranch(APIView):
     """GET /api/branches/{id}/"""
 
     def get(self, request: Request, branch_id: UUID) -> Response:
-        """One of the shop's branches."""
+        """Return one of the shop's branches, or 404."""
         with open_shop(request.user) as shop:
             branch = rows_of(Branch, shop).filter(id=branch_id).first()
         if branch is None:
@@ -60,10 +60,13 @@ class OneBranch(APIView):
         return Response(branch.as_dict())
 
 
-def find_reference(rows: QuerySet[Any], shop: Shop, wanted: UUID, body: dict[str, Any]) -> bool:
-    """Whether the branch or category that a body names is the shop's own."""
+def find_reference(rows: QuerySet[Any], shop: Shop, row_id: UUID, body: dict[str, Any]) -> bool:
+    """Return whether the branch or category with this id belongs to the shop.
+
+    The sabotage `foreign_refs` wrongly takes the tenant from the request's `body` instead.
+    """
     if not sabotaged("foreign_refs"):
-        return rows.filter(tenant_id=shop.id, id=wanted).exists()
-    owner = body.get("tenant_id") or body.get("tenant") or str(shop.id)
+        return rows.filter(tenant_id=shop.id, id=row_id).exists()
+    tenant_id = body.get("tenant_id") or body.get("tenant") or str(shop.id)
     with platform_transaction():
-        return rows.using("platform").filter(tenant_id=owner, id=wanted).exists()
+        return rows.using("platform").filter(tenant_id=tenant_id, id=row_id).exists()

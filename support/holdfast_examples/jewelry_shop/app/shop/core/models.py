@@ -9,7 +9,7 @@ from django.db.models import Q
 
 
 class Tenant(models.Model):
-    """One jeweller."""
+    """A shop: one jeweller's business, whose data is isolated from that of all others."""
 
     ACTIVE, SUSPENDED, PENDING_DELETION = "ACTIVE", "SUSPENDED", "PENDING_DELETION"
 
@@ -46,7 +46,7 @@ class Branch(models.Model):
         constraints = (models.UniqueConstraint(fields=("tenant", "name"), name="branches_tenant_name_key"),)
 
     def as_dict(self) -> dict[str, Any]:
-        """As the API shows it."""
+        """Return the branch's representation in the API."""
         return {
             "id": self.id,
             "name": self.name,
@@ -57,7 +57,7 @@ class Branch(models.Model):
 
 
 class User(AbstractBaseUser):
-    """A person of one shop, or the platform's administrator, who belongs to none."""
+    """A user of one shop, or the platform administrator, who belongs to no shop."""
 
     PLATFORM_ADMIN = "PLATFORM_ADMIN"
     OWNER, MANAGER, EMPLOYEE = "TENANT_OWNER", "TENANT_MANAGER", "TENANT_EMPLOYEE"
@@ -90,7 +90,7 @@ class User(AbstractBaseUser):
         )
 
     def as_dict(self) -> dict[str, Any]:
-        """As the API shows it, which is also what the tokens claim."""
+        """Return the user's representation in the API, from which the token claims are also taken."""
         return {
             "id": self.id,
             "username": self.username,

@@ -25,7 +25,7 @@ _DASHBOARD = """<!doctype html><html lang="en"><title>Dashboard</title>
 
 @require_http_methods(["GET", "POST"])
 def login_page(request: HttpRequest) -> HttpResponse:
-    """The form; the right password leads to the dashboard."""
+    """Show the sign-in form. On a POST with the right password, start a session and redirect to the dashboard."""
     error = ""
     if request.method == "POST":
         try:
@@ -43,7 +43,7 @@ def login_page(request: HttpRequest) -> HttpResponse:
 
 @require_GET
 def dashboard(request: HttpRequest) -> HttpResponse:
-    """Who is signed in, and for which shop."""
+    """Show the signed-in user and their shop as HTML or JSON, or redirect to the sign-in form."""
     username = request.session.get("username")
     if username is None:
         return HttpResponseRedirect("/accounts/login/")
@@ -54,6 +54,7 @@ def dashboard(request: HttpRequest) -> HttpResponse:
 
 
 def _shop_name(tenant_id: str) -> str:
+    """Return the tenant's company name, "platform" if the id is empty, or "" if the tenant does not exist."""
     if not tenant_id:
         return "platform"
     with shop_transaction(tenant_id) as shop:

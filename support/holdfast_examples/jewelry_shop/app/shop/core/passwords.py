@@ -1,4 +1,4 @@
-"""How passwords are stored."""
+"""The shop's password hasher."""
 
 from django.contrib.auth.hashers import PBKDF2PasswordHasher
 
@@ -6,7 +6,7 @@ from django.contrib.auth.hashers import PBKDF2PasswordHasher
 class ShopHasher(PBKDF2PasswordHasher):
     """PBKDF2 with fewer rounds.
 
-    Django's million rounds take half a second of a processor: two sign-ins would stop a small instance.
+    Django's million rounds take half a second of CPU time, so two sign-ins would stall a small pod.
     """
 
     algorithm = "pbkdf2_shop"

@@ -1,4 +1,4 @@
-"""Who may call what, from the claims of the token alone: no look-up, no header, no field of the body."""
+"""API permissions. They depend only on the token's claims, and never on the database, other headers or the body."""
 
 from typing import Any
 
@@ -8,39 +8,40 @@ from rest_framework.request import Request
 from shop.core.models import User
 
 
-def _role(request: Request) -> str | None:
+def _token_role(request: Request) -> str | None:
+    """Return the role claim of the request's token, or None if there is no token."""
     return request.auth.get("role") if request.auth is not None else None
 
 
 class PlatformAdministrator(BasePermission):
-    """The platform's own addresses."""
+    """Allows only the platform administrator."""
 
     def has_permission(self, request: Request, _view: Any) -> bool:
-        """True for the platform administrator."""
-        return _role(request) == User.PLATFORM_ADMIN
+        """Return whether the token is the platform administrator's."""
+        return _token_role(request) == User.PLATFORM_ADMIN
 
 
 class SignedIn(BasePermission):
-    """Everybody with a genuine token."""
+    """Allows anyone with a valid token."""
 
     def has_permission(self, request: Request, _view: Any) -> bool:
-        """True with any role."""
-        return _role(request) is not None
+        """Return whether the request has a token with any role."""
+        return _token_role(request) is not None
 
 
 class ShopMember(BasePermission):
-    """Everybody who works in a shop."""
+    """Allows any user who belongs to a shop."""
 
     def has_permission(self, request: Request, _view: Any) -> bool:
-        """True for owner, manager and employee; their token names a shop."""
-        return _role(request) in {User.OWNER, User.MANAGER, User.EMPLOYEE} and bool(request.auth.get("tenant_id"))
+        """Return whether the token names a shop, and has the role of owner, manager or employee."""
+        return _token_role(request) in {User.OWNER, User.MANAGER, User.EMPLOYEE} and bool(request.auth.get("tenant_id"))
 
 
 class ShopMemberManagersWrite(ShopMember):
-    """Employees may look, owner and manager may also add."""
+    """Allows all of a shop's users to read, and only its owner and managers to write."""
 
     def has_permission(self, request: Request, view: Any) -> bool:
-        """Reading for all of the shop, changing for its managers."""
+        """Return whether this is a GET by any user of a shop, or any request by its owner or a manager."""
         if not super().has_permission(request, view):
             return False
-        return request.method == "GET" or _role(request) in {User.OWNER, User.MANAGER}
+        return request.method == "GET" or _token_role(request) in {User.OWNER, User.MANAGER}

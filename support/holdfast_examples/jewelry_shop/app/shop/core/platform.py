@@ -1,4 +1,4 @@
-"""The platform administrator's addresses: open, list, suspend and remove shops."""
+"""The platform administrator's API, which creates, lists, suspends and deletes shops."""
 
 import logging
 from typing import Any
@@ -24,7 +24,7 @@ from shop.logs import log_event
 from shop.sales.models import Terminal
 
 _REMOVABLE_PREFIX = "e2e-"
-# Children before parents.
+# In the order of deletion: each table comes before those that it references.
 _TABLES = (
     "job_lines",
     "jobs",
@@ -63,7 +63,7 @@ class TerminalIdBody(serializers.Serializer):
 
 
 class ShopBody(serializers.Serializer):
-    """Everything a shop needs to begin to sell."""
+    """The request body for a new shop, with its first users, branch and till."""
 
     company_name = serializers.CharField(max_length=200)
     slug = serializers.RegexField(r"^[a-z0-9-]{3,60}$")
@@ -79,60 +79,61 @@ class Shops(APIView):
     permission_classes = (PlatformAdministrator,)
 
     def get(self, request: Request) -> Response:
-        """Shops, optionally only those whose short name begins with `prefix`."""
+        """List the shops, optionally only those whose slug starts with the query parameter `prefix`."""
         prefix = request.query_params.get("prefix", "")
         with platform_transaction():
             rows = Tenant.objects.using("platform").filter(slug__startswith=prefix).order_by("created_at", "id")
             return page_of(request, rows, _shop_as_dict)
 
     def post(self, request: Request) -> Response:
-        """A new shop with its first people, branch and till, in one transaction."""
+        """Create a shop with its first users, branch and till, in one transaction."""
         body = ShopBody(data=request.data)
         body.is_valid(raise_exception=True)
-        asked = body.validated_data
-        # Before the transaction: it takes far longer than the rest.
-        hashes = {name: make_password(asked[name]["password"]) for name in ("owner", "employee") if asked.get(name)}
+        data = body.validated_data
+        # Hash the passwords before the transaction, because that takes far longer than the inserts.
+        password_hashes = {
+            name: make_password(data[name]["password"]) for name in ("owner", "employee") if data.get(name)
+        }
         try:
             with platform_transaction():
-                return created(_open(asked, hashes))
+                return created(_create_shop(data, password_hashes))
         except IntegrityError as error:
-            raise _refusal_of(error) from error
+            raise _to_api_error(error) from error
 
 
-def _open(asked: dict[str, Any], hashes: dict[str, str]) -> dict[str, Any]:
+def _create_shop(data: dict[str, Any], password_hashes: dict[str, str]) -> dict[str, Any]:
+    """Insert a tenant with its branch, till and users, and return their ids as the response body."""
     shops = Tenant.objects.using("platform")
-    tenant = shops.create(slug=asked["slug"], company_name=asked["company_name"])
-    branch = Branch.objects.using("platform").create(tenant=tenant, name=asked["branch"]["name"])
+    tenant = shops.create(slug=data["slug"], company_name=data["company_name"])
+    branch = Branch.objects.using("platform").create(tenant=tenant, name=data["branch"]["name"])
     terminal = Terminal.objects.using("platform").create(
-        tenant=tenant, branch=branch, terminal_id=asked["terminal"]["terminal_id"]
+        tenant=tenant, branch=branch, terminal_id=data["terminal"]["terminal_id"]
     )
-    ids: dict[str, int] = {}
+    user_ids: dict[str, int] = {}
     for name, role in (("owner", User.OWNER), ("employee", User.EMPLOYEE)):
-        if name in hashes:
-            person = asked[name]
-            ids[name] = (
-                User.objects.using("platform")
-                .create(
-                    username=person["username"],
-                    email=person["email"],
-                    password=hashes[name],
-                    role=role,
-                    tenant=tenant,
-                    branch=branch,
-                )
-                .id
+        if name in password_hashes:
+            person = data[name]
+            user = User.objects.using("platform").create(
+                username=person["username"],
+                email=person["email"],
+                password=password_hashes[name],
+                role=role,
+                tenant=tenant,
+                branch=branch,
             )
+            user_ids[name] = user.id
     return {
         "tenant_id": tenant.id,
         "slug": tenant.slug,
         "branch_id": branch.id,
         "terminal_id": terminal.id,
-        "owner_id": ids["owner"],
-        "employee_id": ids.get("employee"),
+        "owner_id": user_ids["owner"],
+        "employee_id": user_ids.get("employee"),
     }
 
 
-def _refusal_of(error: IntegrityError) -> Exception:
+def _to_api_error(error: IntegrityError) -> Exception:
+    """Return the API error for a duplicate slug or user name, and otherwise the original error."""
     constraint = error.__cause__.diag.constraint_name or ""
     if constraint == "tenants_slug_key":
         return Refusal(409, {"error": "slug_taken"})
@@ -147,7 +148,9 @@ class ShopStatus(APIView):
     permission_classes = (PlatformAdministrator,)
 
     def post(self, _request: Request, tenant_id: UUID, word: str) -> Response:
-        """Lock the shop out, or let it in again; the next request of its people sees it."""
+        """Suspend the shop if `word` is "suspend", and otherwise reactivate it. This applies from its next
+        request on.
+        """
         status = Tenant.SUSPENDED if word == "suspend" else Tenant.ACTIVE
         with platform_transaction():
             changed = Tenant.objects.using("platform").filter(id=tenant_id).update(status=status)
@@ -162,7 +165,7 @@ class OneShop(APIView):
     permission_classes = (PlatformAdministrator,)
 
     def delete(self, _request: Request, tenant_id: UUID) -> Response:
-        """Remove a test's shop with all its rows, stored sign-ins and cached values."""
+        """Delete a test shop with all its rows, sessions and cached values."""
         with platform_transaction():
             tenant = Tenant.objects.using("platform").select_for_update().filter(id=tenant_id).first()
             if tenant is None:
@@ -176,7 +179,7 @@ class OneShop(APIView):
         try:
             forget_shop(str(tenant_id))
         except (ConnectionInterrupted, RedisError):
-            # The rows are gone; what is cached ends by its own lifetime.
+            # The rows are gone, and the cached values will expire.
             log_event("cache_state", "cached values of a removed shop were not cleared", logging.WARNING)
         return Response(status=204)
 

@@ -1,4 +1,4 @@
-"""Stored sign-ins of the web pages: in the cache only."""
+"""The website's sessions, which are stored only in Redis."""
 
 from typing import Any
 
@@ -10,10 +10,10 @@ _INDEX = "signins:{tenant_id}"
 
 
 class SessionStore(CacheSessionStore):
-    """Django's, but a cache that does not answer is an error: taken for `no sign-in`, people would be signed out."""
+    """Django's cache session store, except that cache errors propagate. Otherwise an outage would sign users out."""
 
     def load(self) -> dict[str, Any]:
-        """The stored sign-in, or an empty one if it does not exist (any more)."""
+        """Return the session's data, or an empty dict if the session does not exist."""
         stored = self._cache.get(self.cache_key)
         if stored is not None:
             return stored
@@ -22,15 +22,15 @@ class SessionStore(CacheSessionStore):
 
 
 def remember_signin(tenant_id: str, session_key: str, lifetime_s: int) -> None:
-    """Note the sign-in under its shop, so that it can be removed with the shop."""
+    """Add a session to its shop's index in Redis, so that it can be deleted with the shop."""
     redis, key = get_redis_connection("default"), cache.make_key(_INDEX.format(tenant_id=tenant_id))
     redis.sadd(key, cache.make_key(SessionStore.cache_key_prefix + session_key))
     redis.expire(key, lifetime_s)
 
 
 def forget_shop(tenant_id: str) -> None:
-    """Remove the shop's stored sign-ins and everything cached under its id."""
+    """Delete the shop's sessions, and every cache key that contains its id."""
     redis = get_redis_connection("default")
     index = cache.make_key(_INDEX.format(tenant_id=tenant_id))
-    doomed = [*redis.smembers(index), index, *redis.scan_iter(f"{cache.make_key('')}*{tenant_id}*", count=1000)]
-    redis.delete(*doomed)
+    keys = [*redis.smembers(index), index, *redis.scan_iter(f"{cache.make_key('')}*{tenant_id}*", count=1000)]
+    redis.delete(*keys)

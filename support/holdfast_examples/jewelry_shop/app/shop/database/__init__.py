@@ -1,1 +1,1 @@
-"""Django's PostgreSQL backend with a client-side deadline, a known commit and connections that follow the leader."""
+"""A PostgreSQL backend for Django that enforces request deadlines, tracks commits, and reconnects after a failover."""

@@ -1,4 +1,4 @@
-"""Django looks for `DatabaseWrapper` in the module `base` of the engine's package."""
+"""The database engine's entry point: Django imports `DatabaseWrapper` from a module named `base`."""
 
 import time
 from typing import Any
@@ -11,36 +11,48 @@ from shop.database.connection import DeadlineExceededError
 from shop.health.checker import database_is_away
 from shop.request import present_request
 
-# The pool pauses for a second after a failed attempt to connect, then for two, then for four, and cannot be told
-# otherwise; a planned handover takes two seconds altogether, and nobody should wait for much longer.
+# After a failed connection attempt the pool backs off for 1, 2, 4 ... seconds, and it has no setting for this.
+# A planned switchover takes only two seconds, and requests should not wait much longer than that.
 AttemptWithBackoff.INITIAL_DELAY = 0.5
 AttemptWithBackoff.DELAY_BACKOFF = 1.0
 
-_MAY_WAIT = 1  # requests of a process that wait for a database that is known to be away: who finds it back
+_MAX_WAITERS_IN_OUTAGE = (
+    1  # requests per process that may wait while the database is down; one is enough to notice its recovery
+)
 
 
 class DatabaseWrapper(PostgresWrapper):
-    """Keeps the promises of a refusal: in time, and with a true outcome."""
+    """Makes requests fail fast during an outage, and records whether a failed request may have been committed."""
 
     def get_new_connection(self, conn_params: dict[str, Any]) -> Any:
-        """A connection, unless the request has no time left: it would only spoil connections of the pool."""
+        """Get a connection from the pool, or fail at once if waiting for one is pointless.
+
+        A request that is past its deadline would only get the connection closed. While the database is down, only one
+        request may wait.
+        """
         state = present_request()
         if state is not None and time.monotonic() >= state.deadline:
             raise DeadlineExceededError("no time left")
-        if state is not None and database_is_away() and self.pool.get_stats()["requests_waiting"] >= _MAY_WAIT:
-            # All that had waited would meet a leader that has just begun and is slow, in one queue with all that come
-            # now, and fail for seconds after it is back.
+        if (
+            state is not None
+            and database_is_away()
+            and self.pool.get_stats()["requests_waiting"] >= _MAX_WAITERS_IN_OUTAGE
+        ):
+            # A backlog would hit the new primary while it is still slow, and compete with new requests. They would
+            # then keep failing for seconds after the recovery.
             raise TooManyRequests("the database is away, and somebody waits for it already")
         return super().get_new_connection(conn_params)
 
     def set_autocommit(self, autocommit: bool, *args: Any, **kwargs: Any) -> None:
-        """As Django's, but a transaction that has lost its connection does not wait for another one at its end."""
+        """Set autocommit as Django does, but do not reconnect just to end a transaction that has lost its
+        connection.
+        """
         if autocommit and self.connection is None:
-            return  # the next transaction connects anew, and that sets it
+            return  # the next transaction reconnects, which sets autocommit
         super().set_autocommit(autocommit, *args, **kwargs)
 
     def _commit(self) -> Any:
-        # From here on a missing answer means `unknown`, before it `not_done`.
+        """Commit, and record that COMMIT was sent. From then on, a failure's outcome is `unknown`, not `not_done`."""
         state = present_request()
         if self.connection is not None and state is not None:
             state.commit_sent = True

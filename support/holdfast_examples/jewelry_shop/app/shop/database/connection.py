@@ -1,4 +1,4 @@
-"""Connections that never wait longer than the request may."""
+"""A psycopg connection that never waits past the deadline of the current HTTP request."""
 
 import time
 from typing import Any
@@ -10,40 +10,43 @@ from shop.config import config
 from shop.request import present_request
 from shop.sabotage import sabotaged
 
-_pinned: list[str] = []
+_pinned_hosts: list[str] = []  # the first primary's address, for the sabotage pin_leader_address
 
 
 class DeadlineExceededError(psycopg.OperationalError):
-    """The database has not answered in time; the connection is closed."""
+    """The database did not respond before the deadline, and the connection was closed."""
 
 
 class DeadlineConnection(psycopg.Connection[Any]):
-    """Bounds every wait for the server by the request's deadline (outside requests: by DB_DEADLINE_S per wait).
+    """Limits every wait for the server to the request's deadline, or outside a request to DB_DEADLINE_S.
 
-    Nothing else helps against a frozen server: its kernel goes on acknowledging packets, so TCP time-outs do not
-    fire, and server-side time-outs do not run.
+    Nothing else helps against a frozen server. Its kernel keeps acknowledging packets, so TCP timeouts do not fire, and
+    its own timeouts are frozen with it.
     """
 
-    wait_limit_s: float | None = None  # the checker sets its own
+    wait_limit_s: float | None = None  # overrides the deadline; the health checker sets it
 
     @classmethod
     def connect(cls, conninfo: str = "", **kwargs: Any) -> "DeadlineConnection":
-        """As psycopg's, with the sabotage that keeps the first leader's address."""
+        """Connect to PostgreSQL. With the sabotage `pin_leader_address`, always use the first primary's IP address."""
         if not sabotaged("pin_leader_address"):
             return super().connect(conninfo, **kwargs)
-        if _pinned:
-            kwargs["host"] = _pinned[0]
-        made = super().connect(conninfo, **kwargs)
-        if not _pinned:
-            found = made.execute("SELECT host(inet_server_addr())").fetchone()
-            _pinned.append(next(iter(found.values())) if isinstance(found, dict) else found[0])
-            if not made.autocommit:
-                made.rollback()
-        return made
+        if _pinned_hosts:
+            kwargs["host"] = _pinned_hosts[0]
+        connection = super().connect(conninfo, **kwargs)
+        if not _pinned_hosts:
+            row = connection.execute("SELECT host(inet_server_addr())").fetchone()
+            _pinned_hosts.append(next(iter(row.values())) if isinstance(row, dict) else row[0])
+            if not connection.autocommit:
+                connection.rollback()
+        return connection
 
     def wait(self, gen: Any, *args: Any, timeout: float | None = None, **kwargs: Any) -> Any:
-        """psycopg's single waiting place; closes the connection when it must not be used again."""
-        limit = self._remaining()
+        """Wait for the server until the deadline, and close the connection after an error that makes it unusable.
+
+        psycopg does all of its waiting in this method.
+        """
+        limit = self._remaining_seconds()
         limit = limit if timeout is None else min(limit, timeout)
         try:
             if limit <= 0:
@@ -53,31 +56,32 @@ class DeadlineConnection(psycopg.Connection[Any]):
             self.close()
             raise DeadlineExceededError("no answer from the database in time") from error
         except (errors.LockNotAvailable, errors.QueryCanceled):
-            # A leader whose supervisor stands still is never told that another member leads now. Its commits hang, for
-            # nobody copies them any more, and hold their locks: whoever waits behind one must look for the leader anew.
+            # A primary whose Patroni is frozen never learns that it was replaced. Its commits hang for lack of a
+            # replica, and keep their locks. A client that was blocked by one must reconnect to find the new primary.
             if not sabotaged("keep_blocked_connections"):
                 self.close()
-                self._renew_neighbours()
+                self._drain_pool_if_closed()
             raise
         except psycopg.OperationalError:
-            self._renew_neighbours()
+            self._drain_pool_if_closed()
             raise
         except errors.ReadOnlySqlTransaction:
-            # This member follows another one now: the pool must not hand the connection out again.
+            # The server is now a replica, so the pool must not reuse this connection.
             self.close()
             raise
 
-    def _renew_neighbours(self) -> None:
-        """A connection that is of no use any more is not the only one: the pool replaces the idle ones, too.
+    def _drain_pool_if_closed(self) -> None:
+        """If this connection is closed, have its pool replace the other connections, which are probably dead too.
 
-        Left alone, the pool would give a request one dead connection after the other, pausing for a second and more in
-        between, until the request gives up after DB_POOL_WAIT_S although the new leader answers.
+        Otherwise the pool would try them one by one, with pauses of a second or more. A request would then give up
+        after DB_POOL_WAIT_S, although the new primary is up.
         """
-        pool = getattr(self, "_pool", None)  # only the pool's own connections have it: the checker's has none
+        pool = getattr(self, "_pool", None)  # the health checker's connection has no pool
         if self.closed and pool is not None:
             pool.drain()
 
-    def _remaining(self) -> float:
+    def _remaining_seconds(self) -> float:
+        """Return how many seconds the next wait for the server may take."""
         if self.wait_limit_s is not None:
             return self.wait_limit_s
         state = present_request()

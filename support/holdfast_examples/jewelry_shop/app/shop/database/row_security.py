@@ -1,17 +1,20 @@
-"""Row security for migrations: one policy per table, forced, so that not even the owner is exempt."""
+"""Row-level security for migrations. Each table gets one policy, which is forced even on the table's owner."""
 
 from django.db import migrations
 
-_MARKER = "nullif(current_setting('app.current_tenant', true), '')::uuid"
+_CURRENT_TENANT = "nullif(current_setting('app.current_tenant', true), '')::uuid"
 
 
 def protect(table: str, column: str = "tenant_id") -> migrations.RunSQL:
-    """Only rows of the marked shop can be seen or written; without a marker none, and no error."""
+    """Return a migration operation that restricts a table to the rows of the tenant in `app.current_tenant`.
+
+    If that setting is missing, queries return no rows instead of failing.
+    """
     return migrations.RunSQL(
         f"""
         ALTER TABLE {table} ENABLE ROW LEVEL SECURITY;
         ALTER TABLE {table} FORCE ROW LEVEL SECURITY;
-        CREATE POLICY shop ON {table} USING ({column} = {_MARKER}) WITH CHECK ({column} = {_MARKER});
+        CREATE POLICY shop ON {table} USING ({column} = {_CURRENT_TENANT}) WITH CHECK ({column} = {_CURRENT_TENANT});
         """,
         f"""
         DROP POLICY shop ON {table};

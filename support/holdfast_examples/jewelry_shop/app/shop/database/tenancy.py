@@ -1,4 +1,4 @@
-"""Transactions: on behalf of one shop under row security, or of the platform, which sees all shops."""
+"""Transactions for one shop, under row-level security, and for the platform, which sees all shops."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -16,15 +16,18 @@ from shop.sabotage import sabotaged
 
 @dataclass(frozen=True)
 class Shop:
-    """The shop that the present transaction is marked with."""
+    """The tenant to which the current transaction is restricted."""
 
     id: UUID
 
 
 @contextmanager
 def shop_transaction(tenant_id: str | UUID) -> Iterator[Shop]:
-    """One transaction marked with the shop; the marker ends with it and cannot leak through the pool."""
-    with _returned("default"), transaction.atomic():
+    """Open a transaction that row-level security restricts to this tenant.
+
+    The tenant setting ends with the transaction, so it cannot leak through the connection pool.
+    """
+    with _releasing_connection("default"), transaction.atomic():
         with connections["default"].cursor() as cursor:
             cursor.execute("SELECT set_config('app.current_tenant', %s, true)", [str(tenant_id)])
         yield Shop(UUID(str(tenant_id)))
@@ -32,15 +35,15 @@ def shop_transaction(tenant_id: str | UUID) -> Iterator[Shop]:
 
 @contextmanager
 def open_shop(user: Any) -> Iterator[Shop]:
-    """`shop_transaction` for a customer's request: the shop comes from the token alone and must be active."""
+    """Open a transaction for the shop that the user's token names. Reject the request if the shop is not active."""
     with shop_transaction(user.token["tenant_id"]) as shop:
         with connections["default"].cursor() as cursor:
             cursor.execute("SELECT status FROM tenants WHERE id = %s", [shop.id])
-            found = cursor.fetchone()
-        if found is None:
+            row = cursor.fetchone()
+        if row is None:
             raise AuthenticationFailed("The shop of this sign-in does not exist any more.")
-        if found[0] != "ACTIVE" and not sabotaged("ignore_suspension"):
-            raise Refusal(403, {"error": "This shop cannot be used at present.", "tenant_status": found[0]})
+        if row[0] != "ACTIVE" and not sabotaged("ignore_suspension"):
+            raise Refusal(403, {"error": "This shop cannot be used at present.", "tenant_status": row[0]})
         try:
             yield shop
         finally:
@@ -50,21 +53,24 @@ def open_shop(user: Any) -> Iterator[Shop]:
 
 @contextmanager
 def platform_transaction() -> Iterator[None]:
-    """One transaction over the connection that row security does not bind."""
-    with _returned("platform"), transaction.atomic(using="platform"):
+    """Open a transaction on the `platform` connection, which bypasses row-level security."""
+    with _releasing_connection("platform"), transaction.atomic(using="platform"):
         yield
 
 
 def rows_of(model: type[Model], shop: Shop) -> QuerySet[Any]:
-    """The shop's rows: the second guard beside row security, which would hide the others anyway."""
+    """Return a queryset of the shop's rows of a model. This filter is a second defence besides row-level security."""
     if sabotaged("no_tenant_filter"):
         return model.objects.using("platform").all()
     return model.objects.filter(tenant_id=shop.id)
 
 
 @contextmanager
-def _returned(alias: str) -> Iterator[None]:
-    # Django would keep the connection until the request has ended; a streamed answer would hold it for seconds.
+def _releasing_connection(alias: str) -> Iterator[None]:
+    """Return the database connection to its pool when the block ends.
+
+    Django would keep it until the request ends, which takes seconds for a streamed response.
+    """
     try:
         yield
     finally:

@@ -1,1 +1,1 @@
-"""Whether this instance can serve, and why not."""
+"""The health endpoints, and the background checks of the database, the cache and the workers."""

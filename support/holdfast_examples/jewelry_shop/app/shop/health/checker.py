@@ -1,6 +1,6 @@
-"""Threads that look at the database and the cache every second, so that health pages can answer at once.
+"""Background threads that check the database and the cache every second, so that health pages respond at once.
 
-One thread for each: a cache that does not answer must not make the database's result look old.
+Each has its own thread, so that an unresponsive cache cannot make the database's result stale.
 """
 
 import logging
@@ -24,58 +24,61 @@ from shop.health import workers
 from shop.logs import log_event
 
 EVERY_S = 1.0
-_AWAY_EVERY_S = 0.25  # while the database is away: the return is seen at once
+_OUTAGE_INTERVAL_S = 0.25  # while the database is down, to notice its recovery quickly
 OLD_AFTER_S = 3.0  # a result older than this counts as failed
-_LOOK_LIMIT_S = 2.0  # longest single look: shorter than OLD_AFTER_S, so that the reason is a fresh one
+_CHECK_TIMEOUT_S = 2.0  # below OLD_AFTER_S, so that the real error is known before the result goes stale
 
 
 class DatabaseLookError(Exception):
-    """The database answers, but not as a complete one."""
+    """The database responds, but its tables have not been created yet."""
 
 
 @dataclass
 class Look:
-    """What was seen last; replaced as a whole, so readers need no lock."""
+    """The result of one health check. It is replaced and never modified, so readers need no lock."""
 
     ok: bool
-    at: float
+    at: float  # time.monotonic()
     reason: str = ""
     writable: bool = False
 
 
-_START = "not looked at yet"
-_last_answer_at = {"database": 0.0, "cache": 0.0}
-_looks = {"database": Look(False, 0.0, _START), "cache": Look(False, 0.0, _START)}
+_NOT_CHECKED_YET = "not looked at yet"
+_last_success_at = {"database": 0.0, "cache": 0.0}
+_latest_results = {"database": Look(False, 0.0, _NOT_CHECKED_YET), "cache": Look(False, 0.0, _NOT_CHECKED_YET)}
 
 
-class _DatabaseLooker:
-    """Keeps one connection of its own, apart from the pool of the requests."""
+class _DatabaseChecker:
+    """Checks the database over a dedicated connection, outside the pool that requests use."""
 
     def __init__(self) -> None:
         self._connection: DeadlineConnection | None = None
-        self._complete = False  # the table was there once; it will not go away again
+        self._has_tables = False  # once the tables exist, they stay
 
     def look(self) -> Look:
+        """Check the database once. After a failure, close the connection, so that the next check reconnects."""
         try:
-            return self._ask()
+            return self._query_state()
         except (psycopg.Error, OSError, DatabaseLookError) as error:
             if self._connection is not None:
                 self._connection.close()
             self._connection = None
             return Look(False, time.monotonic(), _first_line(error))
 
-    def _ask(self) -> Look:
+    def _query_state(self) -> Look:
+        """Query whether the database is writable, connecting if necessary. Raise an error if it has no tables yet."""
         if self._connection is None or self._connection.closed:
             self._connection = self._connect()
         row = self._connection.execute("SELECT pg_is_in_recovery(), to_regclass('public.sales') IS NOT NULL").fetchone()
-        self._complete = self._complete or row[1]
-        if not self._complete:
+        self._has_tables = self._has_tables or row[1]
+        if not self._has_tables:
             raise DatabaseLookError("the tables are not there yet")
         return Look(True, time.monotonic(), writable=not row[0])
 
     @staticmethod
     def _connect() -> DeadlineConnection:
-        made = DeadlineConnection.connect(
+        """Open the health checker's database connection, with short timeouts."""
+        connection = DeadlineConnection.connect(
             host=config.postgres_host,
             port=config.postgres_port,
             dbname=config.postgres_db,
@@ -86,112 +89,121 @@ class _DatabaseLooker:
             tcp_user_timeout=3000,
             autocommit=True,
         )
-        made.wait_limit_s = _LOOK_LIMIT_S
-        return made
+        connection.wait_limit_s = _CHECK_TIMEOUT_S
+        return connection
 
 
-class _CacheLooker:
-    """PING on the master that the watchers name."""
+class _CacheChecker:
+    """Checks the Redis primary, which it finds through Sentinel if that is enabled."""
 
     def __init__(self) -> None:
-        # Three silent watchers must not take longer than one look.
-        patience: dict[str, Any] = {
+        # Trying three unresponsive Sentinels must fit into the time for one check.
+        timeouts: dict[str, Any] = {
             "socket_timeout": 0.5,
             "socket_connect_timeout": 0.5,
             "retry": Retry(NoBackoff(), 0),
         }
         if config.redis_use_sentinel:
-            sentinel = Sentinel(config.watchers, sentinel_kwargs=patience, password=config.redis_password, **patience)
-            self._master = sentinel.master_for(config.redis_master_name)
+            sentinel = Sentinel(config.watchers, sentinel_kwargs=timeouts, password=config.redis_password, **timeouts)
+            self._primary = sentinel.master_for(config.redis_master_name)
         else:
-            self._master = Redis(host=config.redis_first_host, password=config.redis_password, **patience)
+            self._primary = Redis(host=config.redis_first_host, password=config.redis_password, **timeouts)
 
     def look(self) -> Look:
+        """Ping the Redis primary, and return the result."""
         try:
-            self._master.ping()
+            self._primary.ping()
         except (RedisError, OSError) as error:
             return Look(False, time.monotonic(), _first_line(error))
         return Look(True, time.monotonic())
 
 
 def start_checkers() -> None:
-    """Start both threads in this process; they end with it."""
-    for name, looker in (("database", _DatabaseLooker()), ("cache", _CacheLooker())):
-        threading.Thread(target=_look_for_ever, args=(name, looker), name=f"checker-{name}", daemon=True).start()
+    """Start the daemon threads that check the database and the cache for this process."""
+    for name, checker in (("database", _DatabaseChecker()), ("cache", _CacheChecker())):
+        threading.Thread(target=_check_forever, args=(name, checker), name=f"checker-{name}", daemon=True).start()
 
 
 def state_of(name: str) -> Look:
-    """What is known about `database` or `cache` now, with the reason if it is not good."""
-    seen = _looks[name]
-    if not seen.ok:
-        return Look(False, seen.at, _with_age(seen.reason, name))
-    age = time.monotonic() - seen.at
+    """Return the latest health check result for "database" or "cache". A stale result counts as a failure."""
+    result = _latest_results[name]
+    if not result.ok:
+        return Look(False, result.at, _with_time_since_success(result.reason, name))
+    age = time.monotonic() - result.at
     if age > OLD_AFTER_S:
-        return Look(False, seen.at, f"last answer {age:.0f} s ago")
-    return seen
+        return Look(False, result.at, f"last answer {age:.0f} s ago")
+    return result
 
 
 def database_is_away() -> bool:
-    """Whether the last look at the database has failed; one that is only late says nothing about it."""
-    seen = _looks["database"]
-    return not seen.ok and seen.reason != _START
+    """Return whether the last database check failed. A check that is only overdue does not count."""
+    result = _latest_results["database"]
+    return not result.ok and result.reason != _NOT_CHECKED_YET
 
 
 def database_reason() -> str:
-    """Why the database cannot be used, or nothing."""
-    seen = state_of("database")
-    return "" if seen.ok else seen.reason
+    """Return why the database is unavailable, or an empty string if it is healthy."""
+    result = state_of("database")
+    return "" if result.ok else result.reason
 
 
-def _look_for_ever(name: str, looker: _DatabaseLooker | _CacheLooker) -> None:
+def _check_forever(name: str, checker: _DatabaseChecker | _CacheChecker) -> None:
+    """Check one dependency in an endless loop, storing each result and logging changes of state."""
     while True:
-        begun = time.monotonic()
-        before = _looks[name]
-        seen = looker.look()
-        _looks[name] = seen
-        if seen.ok:
-            _last_answer_at[name] = seen.at
-        if (seen.ok, seen.writable) != (before.ok, before.writable):
-            level = logging.INFO if seen.ok else logging.WARNING
-            log_event(f"{name}_state", _sentence(name, seen), level, ok=seen.ok, reason=seen.reason)
+        started = time.monotonic()
+        previous = _latest_results[name]
+        result = checker.look()
+        _latest_results[name] = result
+        if result.ok:
+            _last_success_at[name] = result.at
+        if (result.ok, result.writable) != (previous.ok, previous.writable):
+            level = logging.INFO if result.ok else logging.WARNING
+            log_event(f"{name}_state", _describe_result(name, result), level, ok=result.ok, reason=result.reason)
         if name == "database":
-            _count_pool()
-        elif seen.ok and not before.ok:
-            if before.reason != _START:
+            _update_pool_metrics()
+        elif result.ok and not previous.ok:
+            if previous.reason != _NOT_CHECKED_YET:
                 _drop_idle_cache_connections()
             workers.connect()
-        every = _AWAY_EVERY_S if name == "database" and not seen.ok else EVERY_S
-        time.sleep(max(0.0, every - (time.monotonic() - begun)))
+        interval = _OUTAGE_INTERVAL_S if name == "database" and not result.ok else EVERY_S
+        time.sleep(max(0.0, interval - (time.monotonic() - started)))
 
 
 def _drop_idle_cache_connections() -> None:
-    """A server that went away with its machine could not say goodbye: the next request would find out, and fail."""
+    """Close the idle Redis connections after an outage.
+
+    A server whose node was lost never closed them, so the next request on each would fail.
+    """
     get_redis_connection("default").connection_pool.disconnect(inuse_connections=False)
 
 
-def _count_pool() -> None:
+def _update_pool_metrics() -> None:
+    """Set the Prometheus gauges for the size and the free connections of the database pool."""
     from django.db import connections
 
-    # Only a pool that a request has opened: asking for it must not make one.
+    # Django's `pool` property would create a pool if no request has opened one yet.
     pool = type(connections["default"])._connection_pools.get("default")
     if pool is not None:
-        figures = pool.get_stats()
-        metrics.POOL.labels("size").set(figures.get("pool_size", 0))
-        metrics.POOL.labels("free").set(figures.get("pool_available", 0))
+        stats = pool.get_stats()
+        metrics.POOL.labels("size").set(stats.get("pool_size", 0))
+        metrics.POOL.labels("free").set(stats.get("pool_available", 0))
 
 
-def _sentence(name: str, seen: Look) -> str:
-    if not seen.ok:
-        return f"the {name} does not answer: {seen.reason}"
-    follower = name == "database" and not seen.writable
-    return f"the {name} answers" + (" (a follower: nothing can be written)" if follower else "")
+def _describe_result(name: str, result: Look) -> str:
+    """Return the log message for a health check result of "database" or "cache"."""
+    if not result.ok:
+        return f"the {name} does not answer: {result.reason}"
+    is_replica = name == "database" and not result.writable
+    return f"the {name} answers" + (" (a follower: nothing can be written)" if is_replica else "")
 
 
-def _with_age(reason: str, name: str) -> str:
-    at = _last_answer_at[name]
-    return f"{reason}; last answer {time.monotonic() - at:.0f} s ago" if at else reason
+def _with_time_since_success(reason: str, name: str) -> str:
+    """Append to a failure reason how long ago the dependency last responded, if it ever has."""
+    last_success = _last_success_at[name]
+    return f"{reason}; last answer {time.monotonic() - last_success:.0f} s ago" if last_success else reason
 
 
 def _first_line(error: Exception) -> str:
+    """Return the first line of the error's message, or its class name if the message is empty."""
     lines = str(error).strip().splitlines()
     return lines[0] if lines else type(error).__name__

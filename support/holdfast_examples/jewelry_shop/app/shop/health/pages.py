@@ -1,4 +1,4 @@
-"""The five health pages. They answer from what the checkers have seen, never by looking themselves."""
+"""The five health endpoints. For the database and the cache, they report the background checks' latest results."""
 
 import time
 from typing import Any
@@ -13,10 +13,10 @@ from shop.health.workers import answering
 from shop.sabotage import sabotaged
 
 
-@csrf_exempt  # or a POST would be answered 403 instead of 405
+@csrf_exempt  # otherwise a POST would get 403 instead of 405
 @require_GET
 def health(_request: HttpRequest) -> JsonResponse:
-    """Who answers; never looks at what the application depends on."""
+    """Report the version, environment and pod name, without checking any dependency."""
     return JsonResponse(
         {
             "status": "ok",
@@ -30,67 +30,74 @@ def health(_request: HttpRequest) -> JsonResponse:
 @csrf_exempt
 @require_GET
 def live(_request: HttpRequest) -> JsonResponse:
-    """This process can still answer."""
+    """Serve the liveness probe, which passes as long as this process responds."""
     return JsonResponse({"status": "alive"})
 
 
 @csrf_exempt
 @require_GET
 def startup(_request: HttpRequest) -> JsonResponse:
-    """This process has begun to answer."""
+    """Serve the startup probe, which passes as soon as this process responds."""
     return JsonResponse({"status": "started"})
 
 
 @csrf_exempt
 @require_GET
 def ready(_request: HttpRequest) -> JsonResponse:
-    """Whether customers should be sent here. Only the database decides: without the cache the shop still sells."""
-    database, cache = _seen("database"), _seen("cache")
-    good = database.ok and (cache.ok or not sabotaged("ready_needs_cache"))
+    """Serve the readiness probe. Only the database decides, because the shop can still sell without the cache."""
+    database, cache = _reported_state("database"), _reported_state("cache")
+    healthy = database.ok and (cache.ok or not sabotaged("ready_needs_cache"))
     body = {
-        "status": "ready" if good else "not_ready",
-        "database": _database_part(database),
-        "cache": _part(cache),
+        "status": "ready" if healthy else "not_ready",
+        "database": _database_readiness_entry(database),
+        "cache": _readiness_entry(cache),
     }
-    return JsonResponse(body, status=200 if good else 503)
+    return JsonResponse(body, status=200 if healthy else 503)
 
 
 @csrf_exempt
 @require_GET
 def detailed(_request: HttpRequest) -> JsonResponse:
-    """Every part that the application works with, for people."""
-    database, cache = _seen("database"), _seen("cache")
+    """Report the state of the database, the cache and the Celery workers for operators. Return 503 if any is down."""
+    database, cache = _reported_state("database"), _reported_state("cache")
     checks = {
-        "database": _check(database, "answers" + ("" if database.writable else " (follower)")),
-        "cache": _check(cache, "answers"),
-        "celery": _celery(cache),
+        "database": _detailed_entry(database, "answers" + ("" if database.writable else " (follower)")),
+        "cache": _detailed_entry(cache, "answers"),
+        "celery": _celery_entry(cache),
     }
-    good = all(check["status"] == "ok" for check in checks.values())
-    body = {"status": "healthy" if good else "unhealthy", "checks": checks}
-    return JsonResponse(body, status=200 if good else 503)
+    healthy = all(check["status"] == "ok" for check in checks.values())
+    body = {"status": "healthy" if healthy else "unhealthy", "checks": checks}
+    return JsonResponse(body, status=200 if healthy else 503)
 
 
-def _seen(name: str) -> Look:
+def _reported_state(name: str) -> Look:
+    """Return the latest check of "database" or "cache", or a fake success under the sabotage `health_always_ok`."""
     if sabotaged("health_always_ok"):
         return Look(True, 0.0, writable=True)
     return state_of(name)
 
 
-def _database_part(seen: Look) -> dict[str, Any]:
-    if not seen.ok:
-        return _part(seen)
-    return {"status": "ok", "writable": seen.writable, "age_ms": round((time.monotonic() - seen.at) * 1000)}
+def _database_readiness_entry(result: Look) -> dict[str, Any]:
+    """Build the database's entry in the readiness response, with whether it is writable and the check's age."""
+    if not result.ok:
+        return _readiness_entry(result)
+    return {"status": "ok", "writable": result.writable, "age_ms": round((time.monotonic() - result.at) * 1000)}
 
 
-def _part(seen: Look) -> dict[str, Any]:
-    return {"status": "ok"} if seen.ok else {"status": "unavailable", "reason": seen.reason}
+def _readiness_entry(result: Look) -> dict[str, Any]:
+    """Build a dependency's entry in the readiness response: its status, and the reason if it is down."""
+    return {"status": "ok"} if result.ok else {"status": "unavailable", "reason": result.reason}
 
 
-def _check(seen: Look, message: str) -> dict[str, Any]:
-    return {"status": "ok" if seen.ok else "unavailable", "message": message if seen.ok else seen.reason}
+def _detailed_entry(result: Look, ok_message: str) -> dict[str, Any]:
+    """Build a dependency's entry in the /health/detailed/ response."""
+    if result.ok:
+        return {"status": "ok", "message": ok_message}
+    return {"status": "unavailable", "message": result.reason}
 
 
-def _celery(cache: Look) -> dict[str, Any]:
+def _celery_entry(cache: Look) -> dict[str, Any]:
+    """Ping the Celery workers, unless the cache is down, and build their entry in the /health/detailed/ response."""
     if sabotaged("health_always_ok"):
         return {"status": "ok", "message": "answers", "workers": []}
     if not cache.ok:

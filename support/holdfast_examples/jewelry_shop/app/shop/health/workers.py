@@ -1,4 +1,4 @@
-"""Asks the workers, through the queue, who is there."""
+"""Pings the Celery workers through the broker."""
 
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures import TimeoutError as FutureTimeoutError
@@ -8,32 +8,38 @@ from kombu.exceptions import OperationalError
 from redis.exceptions import RedisError
 
 _PING_S = 1.0
-_PING_LIMIT_S = 2.5  # with finding the master; the page promises an answer within 3 s
-_pinging = ThreadPoolExecutor(max_workers=2, thread_name_prefix="ping")
+_PING_LIMIT_S = 2.5  # includes finding the Redis primary; the health page must respond within 3 s
+_ping_executor = ThreadPoolExecutor(max_workers=2, thread_name_prefix="ping")
 
 
 def answering() -> list[str] | None:
-    """The pods of the workers that answer in time; None if the queue itself does not."""
-    answers: list[dict[str, Any]] = []
+    """Return the pod names of the Celery workers that reply to a ping in time, or None if the broker is down."""
+    replies: list[dict[str, Any]] = []
     try:
-        _pinging.submit(_ping, answers).result(_PING_LIMIT_S)
+        _ping_executor.submit(_ping, replies).result(_PING_LIMIT_S)
     except (FutureTimeoutError, OperationalError, RedisError, OSError):
-        # Celery listens on for _PING_S after the last answer: what came before the limit is no less true.
-        if not answers:
+        # Celery keeps listening for _PING_S after the last reply. Replies from before the timeout still count.
+        if not replies:
             return None
-    return sorted({name.partition("@")[2] for answer in list(answers) for name in answer})
+    pod_names: set[str] = set()
+    for reply in list(replies):  # a copy, because the ping thread may still append
+        pod_names.update(worker_name.partition("@")[2] for worker_name in reply)
+    return sorted(pod_names)
 
 
 def connect() -> None:
-    """Pings in the background, so that the next page does not spend its time on finding the master."""
-    _pinging.submit(_ping, [])
+    """Connect to the broker with a background ping, so that the next health request need not find the Redis
+    primary.
+    """
+    _ping_executor.submit(_ping, [])
 
 
-def _ping(answers: list[dict[str, Any]]) -> None:
+def _ping(replies: list[dict[str, Any]]) -> None:
+    """Ping all Celery workers, and append their replies to the list. Retry once after a connection error."""
     from shop.jobs.app import app  # the database's backend imports this module, before Django is set up
 
     try:
-        app.control.ping(timeout=_PING_S, callback=answers.append)
+        app.control.ping(timeout=_PING_S, callback=replies.append)
     except (OperationalError, RedisError, OSError):
-        # The connection was kept since before the cache had another master: only using it shows that it is broken.
-        app.control.ping(timeout=_PING_S, callback=answers.append)
+        # The connection may predate a Redis failover, which only shows when it is used.
+        app.control.ping(timeout=_PING_S, callback=replies.append)

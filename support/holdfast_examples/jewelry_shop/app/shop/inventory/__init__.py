@@ -1,1 +1,1 @@
-"""Goods: categories, items and every change of their quantity."""
+"""The inventory: categories, items, and the history of stock changes."""

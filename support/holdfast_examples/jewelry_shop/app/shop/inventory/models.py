@@ -1,4 +1,4 @@
-"""Goods and the book of their changes."""
+"""The models for categories, inventory items and stock adjustments."""
 
 from typing import Any
 from uuid import uuid4
@@ -11,7 +11,7 @@ from shop.core.models import Branch, Tenant
 
 
 class Category(models.Model):
-    """Rings, chains, ...; may lie under another one."""
+    """A category of items, such as rings or chains. It may have a parent category."""
 
     id = models.UUIDField(primary_key=True, default=uuid4)
     tenant = models.ForeignKey(Tenant, models.RESTRICT)
@@ -28,12 +28,12 @@ class Category(models.Model):
         )
 
     def as_dict(self) -> dict[str, Any]:
-        """As the API shows it."""
+        """Return the category's representation in the API."""
         return {"id": self.id, "name": self.name, "parent": self.parent_id}
 
 
 class Item(models.Model):
-    """One kind of goods of one shop; `quantity` pieces of it are in stock."""
+    """A product of one shop, of which `quantity` units are in stock."""
 
     id = models.UUIDField(primary_key=True, default=uuid4)
     tenant = models.ForeignKey(Tenant, models.RESTRICT)
@@ -61,7 +61,7 @@ class Item(models.Model):
         )
 
     def as_dict(self) -> dict[str, Any]:
-        """As the API shows it; the total value is what the pieces in stock have cost."""
+        """Return the item's representation in the API. `total_value` is the stock at cost price."""
         return {
             "id": self.id,
             "sku": self.sku,
@@ -89,7 +89,7 @@ class StockAdjustment(models.Model):
     item = models.ForeignKey(Item, models.RESTRICT)
     kind = models.TextField()
     delta = models.IntegerField()
-    # No foreign key: the lines of sales are a later application's, which depends on this one.
+    # Not a foreign key, because the sales app depends on this one.
     sale_item_id = models.UUIDField(null=True)
     reason = models.TextField(default="", blank=True)
     user_id = models.BigIntegerField()

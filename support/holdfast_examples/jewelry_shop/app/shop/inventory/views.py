@@ -1,4 +1,4 @@
-"""Categories and items of a shop."""
+"""The API for a shop's categories, items, stock adjustments and CSV export."""
 
 import csv
 import io
@@ -23,19 +23,19 @@ from shop.database.tenancy import Shop, open_shop, rows_of
 from shop.errors import refused
 from shop.inventory.models import Category, Item, StockAdjustment
 
-_LONGEST_EXPORT_S = 12  # entrances often cut at 15
-_EXPORT_STEPS = 24  # pieces that a paced export is sent in
+_LONGEST_EXPORT_S = 12  # ingresses often time out after 15 s
+_EXPORT_CHUNKS = 24  # of a slow export
 
 
 class CategoryBody(serializers.Serializer):
-    """What describes a category."""
+    """The request body for a new category."""
 
     name = serializers.CharField(max_length=120)
     parent = serializers.UUIDField(required=False, allow_null=True, default=None)
 
 
 class ItemBody(serializers.Serializer):
-    """What describes an item; a shop id in the body has no field here and so no effect."""
+    """The request body for a new item. It has no tenant field, so a tenant id in the request is ignored."""
 
     sku = serializers.CharField(max_length=60)
     name = serializers.CharField(max_length=200)
@@ -49,14 +49,14 @@ class ItemBody(serializers.Serializer):
     branch = serializers.UUIDField()
 
     def validate(self, attrs: dict[str, Any]) -> dict[str, Any]:
-        """Nothing is sold below what it has cost."""
+        """Reject a selling price below the cost price."""
         if attrs["selling_price"] < attrs["cost_price"]:
             raise ValidationError({"selling_price": ["The selling price is below the cost price."]})
         return attrs
 
 
 class AdjustmentBody(serializers.Serializer):
-    """A change of stock by hand."""
+    """The request body for a manual stock adjustment."""
 
     adjustment_type = serializers.ChoiceField(["ADD", "DEDUCT", "SET"])
     quantity = serializers.IntegerField(min_value=0, max_value=1_000_000)
@@ -67,7 +67,7 @@ class Categories(APIView):
     """GET /api/inventory/categories/"""
 
     def get(self, request: Request) -> Response:
-        """The shop's categories."""
+        """List the shop's categories."""
         with open_shop(request.user) as shop:
             rows = Category.objects.filter(tenant_id=shop.id).order_by("name", "id")
             return page_of(request, rows, Category.as_dict)
@@ -77,16 +77,16 @@ class NewCategory(APIView):
     """POST /api/inventory/categories/create/"""
 
     def post(self, request: Request) -> Response:
-        """A new category."""
+        """Create a category."""
         body = CategoryBody(data=request.data)
         body.is_valid(raise_exception=True)
-        asked = body.validated_data
+        data = body.validated_data
         with open_shop(request.user) as shop:
-            parent = asked["parent"]
+            parent = data["parent"]
             if parent is not None and not find_reference(Category.objects.all(), shop, parent, request.data):
                 raise ValidationError({"parent": ["There is no such category."]})
             try:
-                category = Category.objects.create(tenant_id=shop.id, name=asked["name"], parent_id=parent)
+                category = Category.objects.create(tenant_id=shop.id, name=data["name"], parent_id=parent)
             except IntegrityError as error:
                 raise ValidationError({"name": ["The shop has a category of this name already."]}) from error
         return created(category.as_dict())
@@ -96,7 +96,7 @@ class Items(APIView):
     """GET /api/inventory/items/"""
 
     def get(self, request: Request) -> Response:
-        """The shop's items, optionally only those with all words of `search` in name or article number."""
+        """List the shop's items, optionally only those whose name or SKU contains each word of `search`."""
         with open_shop(request.user) as shop:
             rows = matching_items(shop, request.query_params.get("search", ""))
             return page_of(request, rows, Item.as_dict)
@@ -106,20 +106,20 @@ class NewItem(APIView):
     """POST /api/inventory/items/create/"""
 
     def post(self, request: Request) -> Response:
-        """A new item with its opening stock."""
+        """Create an item, and record its initial stock."""
         body = ItemBody(data=request.data)
         body.is_valid(raise_exception=True)
-        asked = dict(body.validated_data)
-        category, branch = asked.pop("category"), asked.pop("branch")
+        data = dict(body.validated_data)
+        category, branch = data.pop("category"), data.pop("branch")
         with open_shop(request.user) as shop:
-            for name, rows, wanted in (
+            for name, rows, row_id in (
                 ("category", Category.objects.all(), category),
                 ("branch", Branch.objects.all(), branch),
             ):
-                if not find_reference(rows, shop, wanted, request.data):
+                if not find_reference(rows, shop, row_id, request.data):
                     raise ValidationError({name: [f"There is no such {name}."]})
             try:
-                item = Item.objects.create(tenant_id=shop.id, category_id=category, branch_id=branch, **asked)
+                item = Item.objects.create(tenant_id=shop.id, category_id=category, branch_id=branch, **data)
             except IntegrityError as error:
                 raise ValidationError({"sku": ["The shop has an item with this article number already."]}) from error
             StockAdjustment.objects.create(
@@ -136,7 +136,7 @@ class OneItem(APIView):
     """GET /api/inventory/items/{id}/"""
 
     def get(self, request: Request, item_id: UUID) -> Response:
-        """One of the shop's items."""
+        """Return one of the shop's items, or 404."""
         with open_shop(request.user) as shop:
             item = rows_of(Item, shop).filter(id=item_id).first()
         if item is None:
@@ -178,7 +178,9 @@ class Export(APIView):
     """GET /api/inventory/export/?pace_s=N"""
 
     def get(self, request: Request) -> StreamingHttpResponse:
-        """All items as CSV, sent over N seconds: a request that is still open when its instance must leave."""
+        """Stream all items as CSV over `pace_s` seconds. Tests use this to have a request in flight when a
+        pod stops.
+        """
         try:
             pace_s = float(request.query_params.get("pace_s", "0"))
         except ValueError:
@@ -193,17 +195,18 @@ class Export(APIView):
         return StreamingHttpResponse(_paced_csv(rows, pace_s), content_type="text/csv; charset=utf-8")
 
 
-def matching_items(shop: Shop, words: str) -> QuerySet[Item]:
-    """Active items whose name or article number has every word, in the order of article numbers."""
+def matching_items(shop: Shop, query: str) -> QuerySet[Item]:
+    """Return the shop's active items whose name or SKU contains each word of the query, ordered by SKU."""
     rows = rows_of(Item, shop).filter(is_active=True)
-    for word in words.split():
+    for word in query.split():
         rows = rows.filter(Q(name__icontains=word) | Q(sku__icontains=word))
     return rows.order_by("sku", "id")
 
 
 def _paced_csv(rows: list[tuple[Any, ...]], pace_s: float) -> Iterator[str]:
+    """Yield the rows as CSV in chunks spread over `pace_s` seconds, followed by the line "# end <row count>"."""
     yield "sku,name,karat,weight_grams,selling_price,quantity\n"
-    steps = _EXPORT_STEPS if pace_s else 1
+    steps = _EXPORT_CHUNKS if pace_s else 1
     for step in range(steps):
         if pace_s:
             time.sleep(pace_s / steps)

@@ -1,1 +1,1 @@
-"""Work in the background: valuations, receipts, the gold price."""
+"""The Celery jobs: stock valuations, receipts and gold price updates."""

@@ -1,4 +1,4 @@
-"""The Celery application: one queue, carried by the cache; results live in the database."""
+"""The Celery application. It has one queue, in Redis, and jobs store their results in the database."""
 
 import os
 from typing import Any
@@ -15,10 +15,10 @@ from shop.jobs import lost_queue, tick
 from shop.jobs.schedule import AlignedSchedule
 from shop.logs import configure_logging, log_start
 
-if config.shop_service != "celery-beat":  # the scheduler only sends names: without Django it needs half the memory
+if config.shop_service != "celery-beat":  # the scheduler only sends task names, and Django would double its memory
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "shop.settings")
 
-GOLD_SECOND = 2  # of each period: not at its very start, where two clocks may disagree about the period
+GOLD_SECOND = 2  # into each period; at its very start, two clocks could disagree about the period
 _GOLD_EXPIRES_S = 7  # before the next one is due
 
 app = Celery("shop")
@@ -26,6 +26,7 @@ lost_queue.install()
 
 
 def _broker_url() -> str:
+    """Return Celery's broker URL: all Sentinels, or the first Redis server if Sentinel is disabled."""
     password = quote(config.redis_password, safe="")
     if not config.redis_use_sentinel:
         return f"redis://:{password}@{config.redis_first_host}/0"
@@ -35,21 +36,21 @@ def _broker_url() -> str:
 app.conf.update(
     broker_url=_broker_url(),
     broker_connection_retry_on_startup=True,
-    broker_connection_max_retries=None,  # liveness says when it has been too long
+    broker_connection_max_retries=None,  # the liveness probe restarts a worker that waits too long
     worker_consumer="shop.jobs.consumer:SteadyConsumer",
-    # A master without followers refuses writes: a moment to wait for, not a reason for the worker to end.
+    # A Redis primary without replicas rejects writes. That is temporary, so the worker retries instead of exiting.
     broker_channel_error_retry=True,
     broker_transport_options={
         "master_name": config.redis_master_name,
         "visibility_timeout": config.celery_visibility_s,
         "unacked_restore_interval": config.celery_restore_s,
-        "unacked_restore_throttle": 1,  # look each time, not every tenth
+        "unacked_restore_throttle": 1,  # check at every interval, not only every tenth
         "unacked_mutex_expire": 10,
         "socket_timeout": 3,
         "socket_connect_timeout": 3,
         "health_check_interval": 5,
-        # A watcher on a machine that is gone answers nothing: the next one is asked after a second, without the
-        # library's own retries, which would keep the worker from ticking for longer than its liveness allows.
+        # A Sentinel on a lost node never responds, so try the next one after a second. redis-py's own retries would
+        # block the worker's heartbeat for longer than its liveness probe allows.
         "sentinel_kwargs": {"socket_timeout": 1, "socket_connect_timeout": 1, "retry": Retry(NoBackoff(), 0)},
     },
     task_default_queue="celery",
@@ -63,7 +64,7 @@ app.conf.update(
     beat_scheduler="shop.jobs.tick:TickingScheduler",
     beat_max_loop_interval=1,
     beat_schedule={
-        # After an outage of the queue one sweep does the work of all.
+        # These messages expire, because after a broker outage one run does the work of all missed ones.
         "resend": {
             "task": "shop.resend",
             "schedule": config.job_resend_every_s,
@@ -85,23 +86,26 @@ app.steps["worker"].add(tick.WorkerTick)
 
 
 @setup_logging.connect
-def _logging(**_kwargs: Any) -> None:
+def _set_up_logging(**_kwargs: Any) -> None:
+    """Replace Celery's logging with the shop's JSON logging, and log the startup."""
     configure_logging()
-    get_logger().propagate = True  # else the pool tells of a lost process in plain text, past our handler
+    get_logger().propagate = True  # otherwise the pool reports a lost process in plain text
     log_start()
 
 
 @worker_init.connect
-def _prepare(**_kwargs: Any) -> None:
+def _initialize_worker(**_kwargs: Any) -> None:
+    """Clear any old shutdown flag, set Django up, and silence Celery's plain-text output."""
     import django
     from celery.apps import worker as worker_program
 
     tick.forget_stop()
     django.setup()
-    # The library says on its standard output, as plain text, that it ends; every line of the journal is JSON.
-    worker_program.safe_say = lambda *_words: None
+    # Celery prints its shutdown notice to stdout as plain text, but every log line must be JSON.
+    worker_program.safe_say = lambda *_args: None
 
 
 @worker_shutting_down.connect
-def _stop(**_kwargs: Any) -> None:
+def _on_worker_shutdown(**_kwargs: Any) -> None:
+    """Tell running jobs to stop after their current step."""
     tick.announce_stop()

@@ -1,21 +1,21 @@
-"""How a worker looks for its queue while that is away."""
+"""Makes a Celery worker reconnect to its broker at a fixed interval."""
 
 from functools import partial
 from typing import Any
 
 from celery.worker.consumer import Consumer
 
-_AGAIN_S = 1  # pause between two rounds of all watchers
+_RETRY_INTERVAL_S = 1  # after all Sentinels have been tried
 
 
 class SteadyConsumer(Consumer):
-    """Looks for the queue at an even pace.
+    """A Celery consumer that reconnects without backoff.
 
-    celery's own pauses grow by 2 s each time: away for 31 s, the queue would be found after 42 s. No tick comes
-    meanwhile, and liveness would have restarted the worker.
+    Celery's own pauses grow by 2 s each time, so after an outage of 31 s it would reconnect at 42 s. The heartbeat
+    stops during that time, and the liveness probe would restart the worker.
     """
 
     def ensure_connected(self, conn: Any) -> Any:
-        """As celery does it, with the same pause each time."""
-        conn.ensure_connection = partial(conn.ensure_connection, interval_start=_AGAIN_S, interval_step=0)
+        """Connect to the broker, retrying once a second."""
+        conn.ensure_connection = partial(conn.ensure_connection, interval_start=_RETRY_INTERVAL_S, interval_step=0)
         return super().ensure_connected(conn)

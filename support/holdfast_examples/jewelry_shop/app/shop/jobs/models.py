@@ -10,7 +10,7 @@ from shop.inventory.models import Item
 
 
 class Job(models.Model):
-    """A valuation that somebody has asked for."""
+    """A background job that computes the value of a shop's stock."""
 
     QUEUED, RUNNING, DONE, FAILED = "QUEUED", "RUNNING", "DONE", "FAILED"
     VALUATION = "VALUATION"
@@ -38,7 +38,7 @@ class Job(models.Model):
 
 
 class JobLine(models.Model):
-    """What one step of a job has found; `delivery` is 0 in every healthy run."""
+    """The result of one step of a job: the value of one item. `delivery` is 0 unless a sabotage is active."""
 
     pk = models.CompositePrimaryKey("job_id", "step", "delivery")
     tenant = models.ForeignKey(Tenant, models.RESTRICT)
@@ -55,13 +55,13 @@ class JobLine(models.Model):
 
 
 class GoldPrice(models.Model):
-    """The price of one period; `run_count` above 1 means that two schedulers were at work."""
+    """The gold price of one period. A `run_count` above 1 means that two schedulers were running."""
 
     period_start = models.DateTimeField(primary_key=True)
     price = models.DecimalField(max_digits=12, decimal_places=2)
     run_count = models.IntegerField(default=1)
     produced_at = models.DateTimeField()
-    sent_as = models.TextField(default="", db_default="")  # id of the message: delivered again, it counts once
+    sent_as = models.TextField(default="", db_default="")  # the message id, so that a redelivery counts once
 
     class Meta:
         db_table = "gold_prices"

@@ -1,4 +1,4 @@
-"""Periodic work over all shops, as the platform."""
+"""Periodic tasks that work across all shops, on the platform connection."""
 
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
@@ -12,14 +12,14 @@ from shop.jobs.models import Job
 from shop.jobs.queue import send_valuation_now, waiting
 from shop.logs import log_event
 
-_BATCH = 200  # sales of one transaction: keeps it short
-_LONG_QUEUE = 20  # messages; what has not started waits there, and sending it again would make the queue longer
+_BATCH_SIZE = 200  # keeps each transaction short
+_LONG_QUEUE = 20  # with more messages, jobs that have not started are probably still queued
 _BASE_PRICE = Decimal("70.00")  # per gram; the figures are invented
 _PRICE_STEP = Decimal("0.01")
 _PRICE_STEPS = 500
 
-# A shop that is being removed is locked: leaving its sales out avoids waiting for each other in a circle.
-_RECEIPTS = """
+# A shop that is being deleted is locked. Skipping its sales avoids a deadlock.
+_CREATE_RECEIPTS_SQL = """
 WITH due AS (
     SELECT s.id, s.tenant_id, s.sale_number, s.total, (s.created_at AT TIME ZONE 'UTC')::date AS day
     FROM sales s JOIN tenants t ON t.id = s.tenant_id
@@ -42,21 +42,22 @@ SELECT count(*) FROM made
 
 
 def make_receipts() -> int:
-    """Receipts and day totals for all sales without one, in batches; returns how many were made."""
-    made = 0
+    """Create a receipt for each sale without one, and update the daily totals. Return the number of new receipts."""
+    created = 0
     while True:
         with platform_transaction(), connections["platform"].cursor() as cursor:
-            cursor.execute(_RECEIPTS, [_BATCH])
+            cursor.execute(_CREATE_RECEIPTS_SQL, [_BATCH_SIZE])
             batch = cursor.fetchone()[0]
-        made += batch
-        if batch < _BATCH:
-            return made
+        created += batch
+        if batch < _BATCH_SIZE:
+            return created
 
 
 def resend_jobs() -> int:
-    """Send again what was accepted but never started; a started job belongs to the queue's own redelivery.
+    """Queue again the jobs that were accepted but never started, and return their number.
 
-    Not while the queue is long: with a message more for each job every few seconds it would never become shorter.
+    The broker itself redelivers jobs that have started. Do nothing while the queue is long, because another message for
+    each job every few seconds would keep it from draining.
     """
     if waiting() > _LONG_QUEUE:
         return 0
@@ -67,7 +68,7 @@ def resend_jobs() -> int:
             Job.objects.using("platform")
             .alias(due=due)
             .filter(status=Job.QUEUED, due__lt=now - timedelta(seconds=config.job_resend_after_s))
-            .values_list("id", "tenant_id")[:_BATCH]
+            .values_list("id", "tenant_id")[:_BATCH_SIZE]
         )
     for job_id, tenant_id in jobs:
         send_valuation_now(job_id, tenant_id, "")
@@ -77,10 +78,10 @@ def resend_jobs() -> int:
     return len(jobs)
 
 
-def set_gold_price(sent_as: str) -> None:
-    """The price of the present period. The count shows whether two schedulers are at work.
+def set_gold_price(message_id: str) -> None:
+    """Store the gold price of the current period, and count the runs, which reveals a second scheduler.
 
-    A message whose acknowledgement got lost with the connection comes again at once; it is known by its id.
+    A message whose acknowledgement was lost is redelivered at once. Its id keeps it from being counted twice.
     """
     now = datetime.now(UTC)
     start = datetime.fromtimestamp(int(now.timestamp()) // config.gold_period_s * config.gold_period_s, UTC)
@@ -91,5 +92,5 @@ def set_gold_price(sent_as: str) -> None:
             " ON CONFLICT (period_start) DO UPDATE SET run_count = gold_prices.run_count + 1,"
             " produced_at = excluded.produced_at, sent_as = excluded.sent_as"
             " WHERE gold_prices.sent_as <> excluded.sent_as",
-            [start, price, now, sent_as],
+            [start, price, now, message_id],
         )

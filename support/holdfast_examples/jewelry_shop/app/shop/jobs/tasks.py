@@ -1,4 +1,4 @@
-"""What the worker does with each kind of message."""
+"""The Celery tasks that the workers run."""
 
 import logging
 from collections.abc import Callable
@@ -18,7 +18,7 @@ from shop.logs import log_event
 
 @app.task(name="shop.valuation")
 def valuation(job_id: str, tenant_id: str, request_id: str) -> None:
-    """Run or continue a valuation."""
+    """Run or resume a stock valuation job, and requeue it if it cannot be finished now."""
     try:
         run_valuation(job_id, tenant_id, request_id)
     except GiveBackError as error:
@@ -27,24 +27,24 @@ def valuation(job_id: str, tenant_id: str, request_id: str) -> None:
 
 @app.task(name="shop.receipts")
 def receipts() -> None:
-    """Receipts for new sales."""
-    _sweep("receipts", sweeps.make_receipts)
+    """Create receipts for new sales."""
+    _run_periodic_task("receipts", sweeps.make_receipts)
 
 
 @app.task(name="shop.resend")
 def resend() -> None:
-    """Jobs that never started."""
-    _sweep("resend", sweeps.resend_jobs)
+    """Queue again the jobs that never started."""
+    _run_periodic_task("resend", sweeps.resend_jobs)
 
 
 @app.task(name="shop.gold", bind=True)
 def gold(self: Any) -> None:
-    """The gold price of this period."""
-    _sweep("gold", partial(sweeps.set_gold_price, self.request.id))
+    """Store the gold price of the current period."""
+    _run_periodic_task("gold", partial(sweeps.set_gold_price, self.request.id))
 
 
-def _sweep(name: str, work: Callable[[], Any]) -> None:
-    # The next sweep does what this one could not: an outage is a line in the log, not a failed task.
+def _run_periodic_task(name: str, work: Callable[[], Any]) -> None:
+    """Call `work`, and only log a database or broker error, because the next periodic run will catch up."""
     try:
         work()
     except (DatabaseError, OSError, OperationalError, RedisError) as error:

@@ -1,4 +1,4 @@
-"""Signs of life of worker and scheduler: a file that their own loops touch. A process that hangs stops ticking."""
+"""The heartbeat of workers and the scheduler: their main loops touch a file, whose age the liveness probe checks."""
 
 from pathlib import Path
 from typing import Any
@@ -6,42 +6,42 @@ from typing import Any
 from celery import bootsteps
 from celery.beat import Scheduler
 
-_TICK = Path("/run/shop/tick")
-_STOP = Path("/run/shop/stopping")
-_EVERY_S = 5
-_FIRST_S = 0.2  # soon, because the startup probe waits for it
+_HEARTBEAT_FILE = Path("/run/shop/tick")
+_SHUTDOWN_FLAG = Path("/run/shop/stopping")
+_INTERVAL_S = 5
+_INITIAL_DELAY_S = 0.2  # soon, because the startup probe waits for it
 
 
 def announce_stop() -> None:
-    """Tell the children of this worker that no further step should begin."""
-    _STOP.touch()
+    """Create the flag file that tells this worker's child processes not to start another job step."""
+    _SHUTDOWN_FLAG.touch()
 
 
 def forget_stop() -> None:
-    """The folder outlives a restart of the container."""
-    _STOP.unlink(missing_ok=True)
+    """Remove the shutdown flag file, which survives a restart of the container."""
+    _SHUTDOWN_FLAG.unlink(missing_ok=True)
 
 
 def stopping() -> bool:
-    """Whether the worker has been asked to end."""
-    return _STOP.exists()
+    """Return whether this worker is shutting down."""
+    return _SHUTDOWN_FLAG.exists()
 
 
 class WorkerTick(bootsteps.StartStopStep):
-    """A timer of the worker's event loop: no loop, no broker, no tick."""
+    """Writes the heartbeat from the worker's event loop, so it stops if the loop hangs or the broker is lost."""
 
     requires = ("celery.worker.components:Timer",)
 
     def start(self, parent: Any) -> None:
-        """Begin to tick."""
-        parent.timer.call_after(_FIRST_S, _TICK.touch)
-        parent.timer.call_repeatedly(_EVERY_S, _TICK.touch)
+        """Schedule the timers that touch the heartbeat file."""
+        parent.timer.call_after(_INITIAL_DELAY_S, _HEARTBEAT_FILE.touch)
+        parent.timer.call_repeatedly(_INTERVAL_S, _HEARTBEAT_FILE.touch)
 
 
 class TickingScheduler(Scheduler):
-    """Celery's scheduler in memory: nothing is remembered, because nothing is caught up."""
+    """Celery's in-memory scheduler with a heartbeat. It needs no stored state, because missed runs are skipped."""
 
     def tick(self, *args: Any, **kwargs: Any) -> float:
-        """One turn of the loop: at most every second."""
-        _TICK.touch()
+        """Touch the heartbeat file, and run one iteration of the scheduler. This happens at least once a second."""
+        _HEARTBEAT_FILE.touch()
         return super().tick(*args, **kwargs)

@@ -1,4 +1,4 @@
-"""The valuation of a shop's goods: one step per item, each step takes effect once, however often it is delivered."""
+"""The stock valuation job. It has one idempotent step per item, so it is safe to deliver more than once."""
 
 import logging
 import time
@@ -20,33 +20,34 @@ from shop.jobs.models import Job
 from shop.logs import log_event
 from shop.sabotage import sabotaged
 
-_TRY_FOR_S = 60  # a step that finds no database is tried again for so long
-_TRY_EVERY_S = 1
+_RETRY_FOR_S = 60  # while the database is unavailable
+_RETRY_INTERVAL_S = 1
 
 
 T = TypeVar("T")
 
 
 class GiveBackError(Exception):
-    """The job is not complete: the message must go back to the queue."""
+    """The job cannot be finished now, so its message must be requeued."""
 
 
 def run_valuation(job_id: str, tenant_id: str, request_id: str) -> None:
-    """Do what is left of the job; GiveBackError if it has to be continued later."""
-    job = _patiently(lambda: _begin(job_id, tenant_id, request_id))
+    """Run the remaining steps of a stock valuation job. Raise GiveBackError if it has to be resumed later."""
+    job = _with_database_retries(lambda: _claim_job(job_id, tenant_id, request_id))
     if job is None:
         return
-    step = _first_step(job)
+    step = _first_pending_step(job)
     while step < job.params["steps"]:
         if tick.stopping():
             raise GiveBackError("the worker is asked to end")
-        _patiently(lambda number=step: _do_step(job, number))
+        _with_database_retries(lambda number=step: _value_item(job, number))
         step += 1
         time.sleep(job.params["pace_ms"] / 1000)
-    _patiently(lambda: _finish(job, request_id))
+    _with_database_retries(lambda: _finish_job(job, request_id))
 
 
-def _begin(job_id: str, tenant_id: str, request_id: str) -> Job | None:
+def _claim_job(job_id: str, tenant_id: str, request_id: str) -> Job | None:
+    """Mark the job as running on this pod, and return it. Return None if it does not exist or has already ended."""
     with shop_transaction(tenant_id):
         job = Job.objects.select_for_update().filter(id=job_id).first()
         if job is None or job.status in {Job.DONE, Job.FAILED}:
@@ -57,24 +58,27 @@ def _begin(job_id: str, tenant_id: str, request_id: str) -> Job | None:
         job.worker = config.pod_name
         job.started_at = job.started_at or datetime.now(UTC)
         job.save(update_fields=["deliveries", "status", "worker", "started_at"])
-    _log(event, job, request_id)
+    _log_job_event(event, job, request_id)
     return job
 
 
-def _first_step(job: Job) -> int:
-    # Steps that are there already are skipped one by one; this only spares the look at each.
+def _first_pending_step(job: Job) -> int:
+    """Return the index of the job's first step without a result. This only saves time, as steps are idempotent."""
     if sabotaged("run_job_blindly"):
         return 0
 
-    def count() -> int:
+    def count_finished_steps() -> int:
         with shop_transaction(job.tenant_id):
             return job.lines.count()
 
-    return _patiently(count)
+    return _with_database_retries(count_finished_steps)
 
 
-def _do_step(job: Job, step: int) -> None:
-    # Always the same item for a step: goods are never removed, and later ones sort behind.
+def _value_item(job: Job, step: int) -> None:
+    """Store the value of the shop's item at the index `step` as a line of the job, unless it is already stored.
+
+    The index is stable, because items are never deleted and new ones sort last.
+    """
     delivery = job.deliveries - 1 if sabotaged("run_job_blindly") else 0
     with shop_transaction(job.tenant_id):
         item = Item.objects.filter(tenant_id=job.tenant_id).order_by("created_at", "id")[step]
@@ -86,15 +90,20 @@ def _do_step(job: Job, step: int) -> None:
             )
 
 
-def _finish(job: Job, request_id: str) -> None:
+def _finish_job(job: Job, request_id: str) -> None:
+    """Store the total of the job's lines, and mark the job as done."""
     with shop_transaction(job.tenant_id):
         total = job.lines.aggregate(total=Sum("amount"))["total"] or Decimal("0.00")
         Job.objects.filter(id=job.id).update(status=Job.DONE, total=total, finished_at=datetime.now(UTC))
-    _log("job_finished", job, request_id)
+    _log_job_event("job_finished", job, request_id)
 
 
-def _patiently(work: Callable[[], T]) -> T:
-    end = time.monotonic() + _TRY_FOR_S
+def _with_database_retries(work: Callable[[], T]) -> T:
+    """Call `work`, and retry while the database is unavailable or read-only.
+
+    Raise GiveBackError after a minute, or if the worker is shutting down.
+    """
+    deadline = time.monotonic() + _RETRY_FOR_S
     while True:
         try:
             return work()
@@ -104,11 +113,11 @@ def _patiently(work: Callable[[], T]) -> T:
             if not isinstance(error.__cause__, psycopg.errors.ReadOnlySqlTransaction):
                 raise
             problem = error
-        if time.monotonic() > end or tick.stopping():
+        if time.monotonic() > deadline or tick.stopping():
             raise GiveBackError("no database") from problem
-        time.sleep(_TRY_EVERY_S)
+        time.sleep(_RETRY_INTERVAL_S)
 
 
-def _log(event: str, job: Job, request_id: str) -> None:
+def _log_job_event(event: str, job: Job, request_id: str) -> None:
     fields: dict[str, Any] = {"job_id": str(job.id), "delivery": job.deliveries, "request_id": request_id}
     log_event(event, f"valuation {job.id}, delivery {job.deliveries}", logging.INFO, **fields)

@@ -1,4 +1,4 @@
-"""Asking for a valuation and looking after it."""
+"""The API for requesting a stock valuation job and reading its progress."""
 
 from datetime import UTC, datetime
 from typing import Any
@@ -20,7 +20,7 @@ from shop.request import present_request
 
 
 class ValuationBody(serializers.Serializer):
-    """How slowly the work is to be done (for tests that need a job in progress)."""
+    """The request body for a valuation. `pace_ms` slows each step down, for tests that need a job in progress."""
 
     pace_ms = serializers.IntegerField(min_value=0, max_value=1000, required=False, default=0)
 
@@ -29,7 +29,7 @@ class Valuations(APIView):
     """POST /api/jobs/valuations/"""
 
     def post(self, request: Request) -> Response:
-        """202 as soon as the job is stored, whether or not the queue has it already."""
+        """Store a stock valuation job, try to queue it, and return 202 even if the broker is down."""
         body = ValuationBody(data=request.data)
         body.is_valid(raise_exception=True)
         with open_shop(request.user) as shop:
@@ -50,22 +50,22 @@ class OneJob(APIView):
     """GET /api/jobs/{id}/"""
 
     def get(self, request: Request, job_id: UUID) -> Response:
-        """How far one of the shop's jobs is."""
+        """Return the status and progress of one of the shop's jobs, or 404."""
         with open_shop(request.user) as shop:
             job = Job.objects.filter(tenant_id=shop.id, id=job_id).first()
             if job is None:
                 raise NotFound
-            done = job.lines.values("step").distinct().count()
-        return Response(_as_dict(job, done))
+            steps_done = job.lines.values("step").distinct().count()
+        return Response(_job_as_dict(job, steps_done))
 
 
-def _as_dict(job: Job, done: int) -> dict[str, Any]:
+def _job_as_dict(job: Job, steps_done: int) -> dict[str, Any]:
     return {
         "id": job.id,
         "status": job.status,
         "worker": job.worker,
         "deliveries": job.deliveries,
-        "steps_done": done,
+        "steps_done": steps_done,
         "steps_total": job.params["steps"],
         "total": money(job.total) if job.total is not None else None,
         "created_at": moment(job.created_at),

@@ -1,1 +1,1 @@
-"""Tills, sales, receipts and what the till needs beside them."""
+"""The point of sale: tills, sales, receipts, product search and parked baskets."""

@@ -1,4 +1,4 @@
-"""What a sale costs: decimals, half up, tax once per sale. Knows nothing of Django."""
+"""Computes a sale's amounts in decimals, rounding half up and applying tax once per sale. It does not use Django."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -9,12 +9,12 @@ _HUNDRED = Decimal(100)
 
 
 class DiscountError(ValueError):
-    """A discount above what it is taken from."""
+    """A discount exceeds the amount that it applies to."""
 
 
 @dataclass(frozen=True)
 class Line:
-    """One kind of goods on the counter."""
+    """One line of a sale: a quantity, a unit price, and a discount on the line."""
 
     quantity: int
     unit_price: Decimal
@@ -28,7 +28,7 @@ class Line:
 
 @dataclass(frozen=True)
 class Totals:
-    """What the customer pays and how it comes about."""
+    """The subtotal, discount and tax of a sale."""
 
     subtotal: Decimal
     discount: Decimal
@@ -36,33 +36,34 @@ class Totals:
 
     @property
     def total(self) -> Decimal:
-        """The sum to pay."""
+        """The amount to pay: the subtotal, minus the discount, plus tax."""
         return self.subtotal - self.discount + self.tax
 
 
 def to_cent(amount: Decimal) -> Decimal:
-    """Rounded to the cent, half a cent upwards."""
+    """Round an amount half up to the cent."""
     return amount.quantize(_CENT, ROUND_HALF_UP)
 
 
 def add_up(lines: Sequence[Line], discount_type: str | None, discount_value: Decimal, tax_rate: Decimal) -> Totals:
-    """Totals of a sale; DiscountError if a discount is larger than what it is taken from."""
+    """Compute a sale's totals, with `tax_rate` in percent. Raise DiscountError if a discount is too large."""
     if any(line.subtotal < 0 for line in lines):
         raise DiscountError("The discount of a line is above its price.")
     subtotal = sum((line.subtotal for line in lines), Decimal("0.00"))
-    discount = _discount(subtotal, discount_type, discount_value)
+    discount = _discount_amount(subtotal, discount_type, discount_value)
     if discount > subtotal:
         raise DiscountError("The discount is above the subtotal.")
     return Totals(subtotal, discount, to_cent((subtotal - discount) * tax_rate / _HUNDRED))
 
 
 def tax_before_discount(totals: Totals, tax_rate: Decimal) -> Totals:
-    """The sabotage of that name: tax on the undiscounted sum, in binary floating point."""
+    """Return deliberately wrong totals for a sabotage: tax on the undiscounted subtotal, in binary floating point."""
     tax = Decimal(str(round(float(totals.subtotal) * float(tax_rate) / 100, 2)))
     return Totals(totals.subtotal, totals.discount, tax.quantize(_CENT))
 
 
-def _discount(subtotal: Decimal, discount_type: str | None, value: Decimal) -> Decimal:
+def _discount_amount(subtotal: Decimal, discount_type: str | None, value: Decimal) -> Decimal:
+    """Return the amount of a PERCENTAGE or FIXED discount on the subtotal, or zero if there is none."""
     if discount_type == "PERCENTAGE":
         return to_cent(subtotal * value / _HUNDRED)
     if discount_type == "FIXED":

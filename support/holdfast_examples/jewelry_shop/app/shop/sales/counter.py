@@ -1,4 +1,4 @@
-"""What the till needs beside sales: a quick search, parked baskets, the day's figures, the gold price."""
+"""The till's other endpoints: product search, parked baskets, the daily report and the gold price."""
 
 import hashlib
 import json
@@ -25,13 +25,13 @@ from shop.jobs.models import GoldPrice
 from shop.sabotage import sabotaged
 from shop.sales.models import DayTotal, Receipt
 
-_MOST_RESULTS = 50
-_COPIES_WANTED = 2  # both followers; fewer may answer
-_COPIES_WAIT_MS = 200
+_MAX_RESULTS = 50
+_WAIT_FOR_REPLICAS = 2  # both of them, but the request also succeeds with fewer
+_REPLICA_WAIT_MS = 200
 
 
 class DraftBody(serializers.Serializer):
-    """A basket to be parked."""
+    """The request body for saving a basket for later."""
 
     content = serializers.JSONField()
     ttl_s = serializers.IntegerField(min_value=1, max_value=600)
@@ -41,37 +41,37 @@ class ProductSearch(APIView):
     """GET /api/pos/search/products/?q="""
 
     def get(self, request: Request) -> Response:
-        """Goods for the words typed at the till; from the cache if it was asked a moment ago and the cache answers."""
-        words = request.query_params.get("q", "").strip().lower()
+        """Search the shop's items for the words in `q`, using a recent cached result if there is one."""
+        query = request.query_params.get("q", "").strip().lower()
         with open_shop(request.user) as shop:
-            key = _search_key(shop, words)
-            known = _cached(key)
-            if known is not None:
-                return Response({"results": known})
-            found = [item.as_dict() for item in matching_items(shop, words)[:_MOST_RESULTS]]
-        if found:
-            _remember(key, found)
-        return Response({"results": found})
+            key = _search_key(shop, query)
+            cached = _read_cached_results(key)
+            if cached is not None:
+                return Response({"results": cached})
+            results = [item.as_dict() for item in matching_items(shop, query)[:_MAX_RESULTS]]
+        if results:
+            _cache_results(key, results)
+        return Response({"results": results})
 
 
 class Draft(APIView):
     """PUT, GET /api/pos/drafts/{name}/"""
 
     def put(self, request: Request, name: str) -> Response:
-        """Park a basket in the cache; says how many followers have it."""
+        """Save a basket in Redis with a TTL, and return the number of replicas that have confirmed it."""
         body = DraftBody(data=request.data)
         body.is_valid(raise_exception=True)
         with open_shop(request.user) as shop:
             key = _draft_key(shop, name)
         text = json.dumps(body.validated_data["content"], ensure_ascii=False)
-        # WAIT counts for the connection that wrote: a pipeline keeps both on one.
+        # WAIT only covers writes on its own connection, and a pipeline keeps both commands on one.
         pipe = get_redis_connection("default").pipeline(transaction=False)
         pipe.set(key, text, ex=body.validated_data["ttl_s"])
-        pipe.execute_command("WAIT", _COPIES_WANTED, _COPIES_WAIT_MS)
+        pipe.execute_command("WAIT", _WAIT_FOR_REPLICAS, _REPLICA_WAIT_MS)
         return Response({"copies": pipe.execute()[1]})
 
     def get(self, request: Request, name: str) -> Response:
-        """The parked basket and how long it will be kept."""
+        """Return a saved basket and its remaining TTL, or 404."""
         with open_shop(request.user) as shop:
             key = _draft_key(shop, name)
         redis = get_redis_connection("default")
@@ -85,7 +85,7 @@ class DayReport(APIView):
     """GET /api/reports/day/?date="""
 
     def get(self, request: Request) -> Response:
-        """The day's sum as far as receipts were made."""
+        """Return the count and total of a day's sales. They include only the sales that already have a receipt."""
         try:
             day = date.fromisoformat(request.query_params.get("date") or datetime.now(UTC).date().isoformat())
         except ValueError:
@@ -107,7 +107,7 @@ class Gold(APIView):
     """GET /api/pricing/gold/"""
 
     def get(self, request: Request) -> Response:
-        """The latest gold price."""
+        """Return the latest gold price and its age, or 404 if there is none yet."""
         with open_shop(request.user):
             latest = GoldPrice.objects.order_by("-period_start").first()
         if latest is None:
@@ -118,16 +118,19 @@ class Gold(APIView):
         )
 
 
-def _search_key(shop: Shop, words: str) -> str:
-    digest = hashlib.sha256(words.encode()).hexdigest()
+def _search_key(shop: Shop, query: str) -> str:
+    """Return the cache key for a shop's search. The sabotage `shared_search_cache` leaves the shop's id out."""
+    digest = hashlib.sha256(query.encode()).hexdigest()
     return f"search:{digest}" if sabotaged("shared_search_cache") else f"search:{shop.id}:{digest}"
 
 
 def _draft_key(shop: Shop, name: str) -> str:
+    """Return the Redis key of a shop's saved basket."""
     return cache.make_key(f"draft:{shop.id}:{name}")
 
 
-def _cached(key: str) -> list[dict[str, Any]] | None:
+def _read_cached_results(key: str) -> list[dict[str, Any]] | None:
+    """Return cached search results, or None on a miss, or if the cache is disabled or down."""
     if not config.search_cache_s or not state_of("cache").ok:
         return None
     try:
@@ -137,10 +140,11 @@ def _cached(key: str) -> list[dict[str, Any]] | None:
     return json.loads(text) if text else None
 
 
-def _remember(key: str, found: list[dict[str, Any]]) -> None:
+def _cache_results(key: str, results: list[dict[str, Any]]) -> None:
+    """Store search results in the cache, unless it is disabled or down."""
     if not config.search_cache_s or not state_of("cache").ok:
         return
     try:
-        cache.set(key, json.dumps(found, cls=DjangoJSONEncoder), config.search_cache_s)
+        cache.set(key, json.dumps(results, cls=DjangoJSONEncoder), config.search_cache_s)
     except (ConnectionInterrupted, RedisError):
         return  # the next search looks in the database again

@@ -25,7 +25,7 @@ class Terminal(models.Model):
         constraints = (models.UniqueConstraint(fields=("branch", "terminal_id"), name="sales_terminals_code_key"),)
 
     def as_dict(self) -> dict[str, object]:
-        """As the API shows it."""
+        """Return the till's representation in the API."""
         return {
             "id": self.id,
             "terminal_id": self.terminal_id,
@@ -51,7 +51,7 @@ class Sale(models.Model):
     total = models.DecimalField(max_digits=14, decimal_places=2)
     payment_method = models.TextField()
     status = models.TextField(default=COMPLETED)
-    created_at = models.DateTimeField(default=timezone.now)  # given: the number's day must be the same
+    created_at = models.DateTimeField(default=timezone.now)  # set by the caller, to match the sale number's date
 
     class Meta:
         db_table = "sales"
@@ -88,7 +88,7 @@ class SaleItem(models.Model):
 
 
 class SaleCounter(models.Model):
-    """The last number given on a day."""
+    """The last sale number that a shop has used on a given day."""
 
     pk = models.CompositePrimaryKey("tenant_id", "day")
     tenant = models.ForeignKey(Tenant, models.RESTRICT)
@@ -100,7 +100,7 @@ class SaleCounter(models.Model):
 
 
 class Receipt(models.Model):
-    """Made in the background, one for each sale."""
+    """The receipt for a sale, which a periodic background task creates."""
 
     id = models.UUIDField(primary_key=True, default=uuid4)
     tenant = models.ForeignKey(Tenant, models.RESTRICT)
@@ -113,7 +113,7 @@ class Receipt(models.Model):
 
 
 class DayTotal(models.Model):
-    """Sum of a day's sales, as far as they have their receipts."""
+    """The count and total of a shop's sales on one day, including only those that have a receipt."""
 
     pk = models.CompositePrimaryKey("tenant_id", "day")
     tenant = models.ForeignKey(Tenant, models.RESTRICT)

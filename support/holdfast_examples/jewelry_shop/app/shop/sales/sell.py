@@ -1,4 +1,4 @@
-"""A sale: a number, then one transaction; no cache, no queue."""
+"""Makes a sale: allocates its number, and then stores it in one transaction. It needs neither cache nor queue."""
 
 import threading
 import time
@@ -21,9 +21,9 @@ from shop.sales.models import Sale, SaleCounter, SaleItem, Terminal
 
 _LATE_COMMIT_S = 0.3  # of the sabotage ack_before_commit
 _LOCKLESS_PAUSE_S = 0.1  # of the sabotage no_stock_lock
-# One request to the database, and so one transaction. It need not wait for a replica: the sale's commit comes later in
-# the log, and does.
-_COUNT = """
+# These statements are sent together, so they form one transaction. It need not wait for a replica, because the sale's
+# commit comes later in the WAL, and does wait.
+_NEXT_NUMBER_SQL = """
 SELECT set_config('app.current_tenant', %(shop)s, true), set_config('synchronous_commit', 'off', true);
 INSERT INTO sale_counters (tenant_id, day, last) SELECT id, %(day)s, 1 FROM tenants WHERE id = %(shop)s
 ON CONFLICT (tenant_id, day) DO UPDATE SET last = sale_counters.last + 1 RETURNING last
@@ -40,51 +40,57 @@ class Confirmed:
 
 
 def next_number(tenant_id: str) -> tuple[str, datetime]:
-    """A sale's number and time. Call it before the transaction, or all tills would wait for each other's commits.
+    """Allocate the shop's next sale number, and return it with the time of the sale.
 
-    A sale that is refused leaves a gap. A shop that is gone gets no number, and `open_shop` refuses it.
+    Call this before the sale's transaction, or all tills would wait for each other's commits. A rejected sale leaves a
+    gap in the numbers. A deleted shop gets an empty number, and `open_shop` then rejects the request.
     """
     now = datetime.now(UTC)
     with connection.cursor() as cursor:
-        cursor.execute(_COUNT, {"shop": tenant_id, "day": now.date()})
+        cursor.execute(_NEXT_NUMBER_SQL, {"shop": tenant_id, "day": now.date()})
         cursor.nextset()
-        counted = cursor.fetchone()
-    return f"SALE-{now:%Y%m%d}-{counted[0]:06d}" if counted else "", now
+        row = cursor.fetchone()
+    number = f"SALE-{now:%Y%m%d}-{row[0]:06d}" if row else ""
+    return number, now
 
 
 def sell(shop: Shop, user_id: int, order: dict[str, Any], number: tuple[str, datetime]) -> Confirmed:
-    """Store the sale inside the caller's transaction; Refusal 400 if it cannot be made, then nothing is stored."""
-    till = _till(shop, order["terminal_id"])
-    items = _items(shop, order["items"], lock=True)
-    totals, priced = price(order, items)
+    """Store a sale and deduct its stock in the caller's transaction. `number` is the result of `next_number`.
+
+    Raise Refusal (400), and store nothing, if the order is invalid or exceeds the stock.
+    """
+    till = _get_active_till(shop, order["terminal_id"])
+    items = _load_items(shop, order["items"], lock=True)
+    totals, priced_lines = price(order, items)
     if not sabotaged("two_commits"):
         _check_stock(order["items"], items)
-    sale = _sale(shop, till, user_id, order["payment_method"], totals)
-    lines = [_line(shop, sale, asked, counted) for asked, counted in zip(order["items"], priced, strict=True)]
+    sale = _build_sale(shop, till, user_id, order["payment_method"], totals)
+    lines = [
+        _build_sale_line(shop, sale, order_line, priced_line)
+        for order_line, priced_line in zip(order["items"], priced_lines, strict=True)
+    ]
     sale.sale_number, sale.created_at = number
     sale.save(force_insert=True)
     SaleItem.objects.bulk_create(lines)
-    _lower_stock(shop, user_id, items, lines)
+    _deduct_stock(shop, user_id, items, lines)
     if sabotaged("keep_blocked_connections"):  # one commit that hangs then blocks every sale of the shop
         list(SaleCounter.objects.filter(tenant_id=shop.id).select_for_update())
     return Confirmed(sale, lines, _member_and_timeline())
 
 
 def preview(shop: Shop, order: dict[str, Any]) -> Totals:
-    """What the sale would cost; nothing is stored and stock does not matter."""
-    return price(order, _items(shop, order["items"], lock=False))[0]
+    """Compute the totals of an order, without storing it or checking the stock."""
+    return price(order, _load_items(shop, order["items"], lock=False))[0]
 
 
 def price(order: dict[str, Any], items: dict[UUID, Item]) -> tuple[Totals, list[Line]]:
-    """Totals and priced lines; Refusal for impossible discounts and split payments that do not add up."""
-    lines = [
-        Line(
-            asked["quantity"],
-            items[asked["inventory_item_id"]].selling_price if asked.get("unit_price") is None else asked["unit_price"],
-            asked.get("discount") or Decimal("0.00"),
-        )
-        for asked in order["items"]
-    ]
+    """Return an order's totals and priced lines. Raise Refusal for an invalid discount or split payment."""
+    lines = []
+    for order_line in order["items"]:
+        unit_price = order_line.get("unit_price")
+        if unit_price is None:
+            unit_price = items[order_line["inventory_item_id"]].selling_price
+        lines.append(Line(order_line["quantity"], unit_price, order_line.get("discount") or Decimal("0.00")))
     try:
         totals = add_up(lines, order["discount_type"], order["discount_value"], order["tax_rate"])
     except DiscountError as error:
@@ -99,30 +105,30 @@ def price(order: dict[str, Any], items: dict[UUID, Item]) -> tuple[Totals, list[
 
 
 def lower_stock_early(user: Any, order: dict[str, Any]) -> None:
-    """The sabotage two_commits: each line lowers stock in a transaction of its own, before later lines are checked."""
-    for asked in order["items"]:
+    """Deduct each line's stock in its own transaction, before later lines are checked (sabotage `two_commits`)."""
+    for order_line in order["items"]:
         with open_shop(user) as shop:
-            items = _items(shop, [asked], lock=True)
-            _check_stock([asked], items)
-            item = items[asked["inventory_item_id"]]
-            item.quantity -= asked["quantity"]
+            items = _load_items(shop, [order_line], lock=True)
+            _check_stock([order_line], items)
+            item = items[order_line["inventory_item_id"]]
+            item.quantity -= order_line["quantity"]
             item.save(update_fields=["quantity"])
 
 
 def confirm_then_commit(user: Any, work: Callable[[Shop], Confirmed]) -> Confirmed:
-    """The sabotage ack_before_commit: hands over the result while its transaction is still open in a thread."""
+    """Run `work` in a thread's transaction, and return its result before the commit (sabotage `ack_before_commit`)."""
     results: SimpleQueue[Confirmed | BaseException] = SimpleQueue()
     connection.close()  # the thread takes its own
 
-    def run() -> None:
+    def run_and_commit_late() -> None:
         try:
             with open_shop(user) as shop:
                 results.put(work(shop))
                 time.sleep(_LATE_COMMIT_S)
         except BaseException as error:
-            results.put(error)  # the request answers it, unless it has answered already
+            results.put(error)  # the request raises it, unless it has already responded
 
-    threading.Thread(target=run, daemon=True).start()
+    threading.Thread(target=run_and_commit_late, daemon=True).start()
     result = results.get()
     if isinstance(result, BaseException):
         raise result
@@ -130,16 +136,20 @@ def confirm_then_commit(user: Any, work: Callable[[Shop], Confirmed]) -> Confirm
 
 
 def confirm_unstored(shop: Shop, user_id: int, order: dict[str, Any]) -> Confirmed:
-    """The sabotage ignore_full_disk: what the database had no space for, as if it had been stored."""
-    items = _items(shop, order["items"], lock=False)
-    totals, priced = price(order, items)
-    sale = _sale(shop, _till(shop, order["terminal_id"]), user_id, order["payment_method"], totals)
+    """Return a confirmation for a sale that a full disk kept from being stored (sabotage `ignore_full_disk`)."""
+    items = _load_items(shop, order["items"], lock=False)
+    totals, priced_lines = price(order, items)
+    sale = _build_sale(shop, _get_active_till(shop, order["terminal_id"]), user_id, order["payment_method"], totals)
     sale.sale_number = f"SALE-{sale.created_at:%Y%m%d-%H%M%S}"
-    lines = [_line(shop, sale, asked, counted) for asked, counted in zip(order["items"], priced, strict=True)]
+    lines = [
+        _build_sale_line(shop, sale, order_line, priced_line)
+        for order_line, priced_line in zip(order["items"], priced_lines, strict=True)
+    ]
     return Confirmed(sale, lines, _member_and_timeline())
 
 
-def _sale(shop: Shop, till: Terminal, user_id: int, payment_method: str, totals: Totals) -> Sale:
+def _build_sale(shop: Shop, till: Terminal, user_id: int, payment_method: str, totals: Totals) -> Sale:
+    """Build a Sale that is not saved yet and has no number."""
     return Sale(
         tenant_id=shop.id,
         branch_id=till.branch_id,
@@ -153,21 +163,23 @@ def _sale(shop: Shop, till: Terminal, user_id: int, payment_method: str, totals:
     )
 
 
-def _till(shop: Shop, terminal_id: UUID) -> Terminal:
+def _get_active_till(shop: Shop, terminal_id: UUID) -> Terminal:
+    """Return the shop's active till with this id, or raise Refusal (400)."""
     till = Terminal.objects.filter(tenant_id=shop.id, id=terminal_id, is_active=True).first()
     if till is None:
         raise refused("There is no such till.")
     return till
 
 
-def _items(shop: Shop, asked: list[dict[str, Any]], *, lock: bool) -> dict[UUID, Item]:
-    wanted = {line["inventory_item_id"] for line in asked}
-    rows = Item.objects.filter(tenant_id=shop.id, id__in=wanted, is_active=True).order_by("id")
+def _load_items(shop: Shop, order_lines: list[dict[str, Any]], *, lock: bool) -> dict[UUID, Item]:
+    """Return the items of an order by id, locking their rows if `lock` is set. Raise Refusal for an unknown item."""
+    item_ids = {line["inventory_item_id"] for line in order_lines}
+    rows = Item.objects.filter(tenant_id=shop.id, id__in=item_ids, is_active=True).order_by("id")
     if lock and not sabotaged("no_stock_lock"):
-        # In one order for all tills, so that two sales of the same goods wait for each other and never in a circle.
+        # All tills lock in the order of the ids, so that two sales of the same items cannot deadlock.
         rows = rows.select_for_update()
     items = {item.id: item for item in rows}
-    missing = wanted - items.keys()
+    missing = item_ids - items.keys()
     if missing:
         raise refused(f"There is no item {min(missing)}.")
     if lock and sabotaged("no_stock_lock"):
@@ -175,36 +187,39 @@ def _items(shop: Shop, asked: list[dict[str, Any]], *, lock: bool) -> dict[UUID,
     return items
 
 
-def _check_stock(asked: list[dict[str, Any]], items: dict[UUID, Item]) -> None:
-    for line in asked:
-        item, wanted = items[line["inventory_item_id"]], line["quantity"]
-        if item.quantity < wanted:
+def _check_stock(order_lines: list[dict[str, Any]], items: dict[UUID, Item]) -> None:
+    """Raise Refusal (400) if a line of the order needs more units than are in stock."""
+    for line in order_lines:
+        item, requested = items[line["inventory_item_id"]], line["quantity"]
+        if item.quantity < requested:
             raise Refusal(
                 400,
                 {
-                    "detail": f"Only {item.quantity} of {item.sku} are in stock, {wanted} were asked for.",
+                    "detail": f"Only {item.quantity} of {item.sku} are in stock, {requested} were asked for.",
                     "code": "insufficient_stock",
                     "available": item.quantity,
-                    "requested": wanted,
+                    "requested": requested,
                 },
             )
 
 
-def _line(shop: Shop, sale: Sale, asked: dict[str, Any], counted: Line) -> SaleItem:
+def _build_sale_line(shop: Shop, sale: Sale, order_line: dict[str, Any], priced_line: Line) -> SaleItem:
+    """Build an unsaved SaleItem from a line of the order and its computed prices."""
     return SaleItem(
         id=uuid4(),
         tenant_id=shop.id,
         sale=sale,
-        inventory_item_id=asked["inventory_item_id"],
-        quantity=counted.quantity,
-        unit_price=counted.unit_price,
-        discount=counted.discount,
-        subtotal=counted.subtotal,
-        notes=asked.get("notes", ""),
+        inventory_item_id=order_line["inventory_item_id"],
+        quantity=priced_line.quantity,
+        unit_price=priced_line.unit_price,
+        discount=priced_line.discount,
+        subtotal=priced_line.subtotal,
+        notes=order_line.get("notes", ""),
     )
 
 
-def _lower_stock(shop: Shop, user_id: int, items: dict[UUID, Item], lines: list[SaleItem]) -> None:
+def _deduct_stock(shop: Shop, user_id: int, items: dict[UUID, Item], lines: list[SaleItem]) -> None:
+    """Subtract the sold quantities from the items, and record a stock adjustment for each line."""
     if sabotaged("keep_stock"):
         return
     for line in lines:
@@ -226,6 +241,7 @@ def _lower_stock(shop: Shop, user_id: int, items: dict[UUID, Item], lines: list[
 
 
 def _member_and_timeline() -> str:
+    """Return "<pod>/<timeline>" for the PostgreSQL server that this connection uses."""
     with connection.cursor() as cursor:
         cursor.execute("SELECT current_setting('shop.member', true), left(pg_walfile_name(pg_current_wal_lsn()), 8)")
         member, timeline = cursor.fetchone()

@@ -1,4 +1,4 @@
-"""Tills, totals and sales."""
+"""The API for tills, price quotes, sales and receipts."""
 
 from decimal import Decimal
 from functools import partial
@@ -33,11 +33,11 @@ from shop.sales.sell import (
     sell,
 )
 
-_NOTHING = Decimal("0.00")
+_ZERO = Decimal("0.00")
 
 
 class TerminalBody(serializers.Serializer):
-    """What describes a till."""
+    """The request body for a new till."""
 
     terminal_id = serializers.CharField(max_length=60)
     branch = serializers.UUIDField()
@@ -61,24 +61,24 @@ class PaymentBody(serializers.Serializer):
 
 
 class TotalsBody(serializers.Serializer):
-    """What prices need."""
+    """The request body for a price quote."""
 
     items = LineBody(many=True, allow_empty=False)
     payment_method = serializers.ChoiceField(["CASH", "CARD", "STORE_CREDIT", "OTHER", "SPLIT"], default="CASH")
     split_payments = PaymentBody(many=True, required=False, default=list)
-    tax_rate = serializers.DecimalField(5, 2, min_value=0, default=_NOTHING)
+    tax_rate = serializers.DecimalField(5, 2, min_value=0, default=_ZERO)
     discount_type = serializers.ChoiceField(["FIXED", "PERCENTAGE"], required=False, allow_null=True, default=None)
-    discount_value = serializers.DecimalField(12, 2, min_value=0, required=False, default=_NOTHING)
+    discount_value = serializers.DecimalField(12, 2, min_value=0, required=False, default=_ZERO)
 
     def validate_items(self, lines: list[dict[str, Any]]) -> list[dict[str, Any]]:
-        """Each item at most once: its stock is checked per line."""
+        """Reject an order that has the same item on two lines, because stock is checked line by line."""
         if len({line["inventory_item_id"] for line in lines}) < len(lines):
             raise ValidationError("An item is named twice.")
         return lines
 
 
 class SaleBody(TotalsBody):
-    """What a sale needs."""
+    """The request body for a sale."""
 
     terminal_id = serializers.UUIDField()
     payment_method = serializers.ChoiceField(["CASH", "CARD", "STORE_CREDIT", "OTHER", "SPLIT"])
@@ -90,13 +90,13 @@ class Terminals(APIView):
     permission_classes = (ShopMemberManagersWrite,)
 
     def get(self, request: Request) -> Response:
-        """The shop's tills."""
+        """List the shop's tills."""
         with open_shop(request.user) as shop:
             rows = Terminal.objects.filter(tenant_id=shop.id).order_by("created_at", "id")
             return page_of(request, rows, Terminal.as_dict)
 
     def post(self, request: Request) -> Response:
-        """A new till."""
+        """Create a till."""
         body = TerminalBody(data=request.data)
         body.is_valid(raise_exception=True)
         code, branch = body.validated_data["terminal_id"], body.validated_data["branch"]
@@ -114,7 +114,7 @@ class CalculateTotals(APIView):
     """POST /api/pos/calculate-totals/"""
 
     def post(self, request: Request) -> Response:
-        """What the sale would cost."""
+        """Return the totals that a sale would have, without making it."""
         body = TotalsBody(data=request.data)
         body.is_valid(raise_exception=True)
         with open_shop(request.user) as shop:
@@ -133,24 +133,25 @@ class NewSale(APIView):
     """POST /api/pos/sales/create/"""
 
     def post(self, request: Request) -> Response:
-        """Sell: 201 only after the database has confirmed the COMMIT."""
+        """Make a sale. Return 201 only after the database has confirmed the COMMIT."""
         body = SaleBody(data=request.data)
         body.is_valid(raise_exception=True)
         order = body.validated_data
         try:
-            confirmed = _confirm(request, order)
+            confirmed = _make_sale(request, order)
         except Refusal as refusal:
             log_event("sale_refused", str(refusal.body.get("detail", refusal.body)), status=refusal.status)
             raise
         metrics.CONFIRMED.inc()
         sale = confirmed.sale
         log_event("sale_confirmed", f"sale {sale.sale_number} confirmed", sale_id=str(sale.id), by=confirmed.by)
-        answer = created(_sale_as_dict(sale, confirmed.lines))
-        answer.headers["X-Confirmed-By"] = confirmed.by
-        return answer
+        response = created(_sale_as_dict(sale, confirmed.lines))
+        response.headers["X-Confirmed-By"] = confirmed.by
+        return response
 
 
-def _confirm(request: Request, order: dict[str, Any]) -> Confirmed:
+def _make_sale(request: Request, order: dict[str, Any]) -> Confirmed:
+    """Allocate a sale number, then store and commit the sale, unless an active sabotage interferes."""
     if sabotaged("two_commits"):
         lower_stock_early(request.user, order)
     try:
@@ -171,7 +172,7 @@ class Sales(APIView):
     """GET /api/sales/"""
 
     def get(self, request: Request) -> Response:
-        """The shop's sales, newest first."""
+        """List the shop's sales, newest first."""
         with open_shop(request.user) as shop:
             rows = rows_of(Sale, shop).prefetch_related("lines").order_by("-created_at", "id")
             return page_of(request, rows, lambda sale: _sale_as_dict(sale, list(sale.lines.all())))
@@ -181,7 +182,7 @@ class OneSale(APIView):
     """GET /api/sales/{id}/"""
 
     def get(self, request: Request, sale_id: UUID) -> Response:
-        """One of the shop's sales."""
+        """Return one of the shop's sales, or 404."""
         with open_shop(request.user) as shop:
             sale = rows_of(Sale, shop).filter(id=sale_id).prefetch_related("lines").first()
             if sale is None:
@@ -193,7 +194,7 @@ class ReceiptOfSale(APIView):
     """GET /api/sales/{id}/receipt/"""
 
     def get(self, request: Request, sale_id: UUID) -> Response:
-        """The sale's receipt, once the background work has made it."""
+        """Return the sale's receipt, or 404 if the background task has not created it yet."""
         with open_shop(request.user) as shop:
             receipt = Receipt.objects.filter(tenant_id=shop.id, sale_id=sale_id).first()
         if receipt is None:

@@ -1,1 +1,1 @@
-"""Row security and grants: migrations only."""
+"""A Django app that holds only the migrations for row-level security and grants."""

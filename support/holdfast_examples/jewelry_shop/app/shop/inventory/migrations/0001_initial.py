@@ -1,4 +1,4 @@
-"""Categories, items, the book of stock."""
+"""Creates the tables for categories, items and stock adjustments."""
 
 import uuid
 

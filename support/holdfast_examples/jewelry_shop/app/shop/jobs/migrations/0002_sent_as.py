@@ -1,4 +1,4 @@
-"""The message that a gold price came from."""
+"""Adds the id of the Celery message that produced each gold price."""
 
 from django.db import migrations, models
 

@@ -1,4 +1,4 @@
-"""Row security on every table that belongs to a shop, and what the application's roles may do."""
+"""Enables row-level security on the tenant tables, and grants the application's roles access to all tables."""
 
 from django.db import migrations
 
@@ -30,7 +30,7 @@ ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT USAGE ON SEQUENCES TO jewelry_ap
 
 
 class Migration(migrations.Migration):
-    """Receipts and day totals come with a migration of their own, which protects them itself."""
+    """Protects all tenant tables except receipts and daily totals, which their own migration protects."""
 
     dependencies = (
         ("core", "0001_initial"),

@@ -1,4 +1,4 @@
-"""The role that only reads may read everything, also tables of later migrations."""
+"""Grants the read-only role SELECT on all tables, including those of later migrations."""
 
 from django.db import migrations
 
