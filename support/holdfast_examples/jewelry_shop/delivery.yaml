@@ -1,7 +1,7 @@
 namespace: jewelry-shop
 kustomization: manifests
 restores: true                     # with a namespace for restored copies
-jobs: [django-migrate]             # deleted before each delivery, so that they run again
+jobs: [django-migrate]             # deleted before each deployment, so that they run again
 wait_for:
   - StatefulSet/jewelry-shop-db
   - StatefulSet/pgbackrest
@@ -12,11 +12,11 @@ wait_for:
   - Deployment/celery-worker
   - Deployment/celery-beat
   - Deployment/nginx
-switches:                          # of sabotages: words in a setting, and who reads it at start
+switches:                          # for sabotages: the setting that lists switches, and who reads it at startup
   configmap: app-config
   setting: SHOP_SWITCH
   read_by: [Deployment/django, Deployment/celery-worker, Deployment/celery-beat]
-database_config:                   # of sabotages: how Patroni's live configuration is edited
+database_config:                   # for sabotages: how to edit Patroni's live configuration
   member: StatefulSet/jewelry-shop-db
   container: postgres
   command: patronictl edit-config --force --quiet --apply -

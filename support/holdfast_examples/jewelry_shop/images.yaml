@@ -1,4 +1,4 @@
-# Images of the reference system. Each has a second tag, under which JS-H-12 delivers it.
+# The example's images. Each has a second tag, which JS-H-12 deploys.
 - common: [postgres, redis]
 - names: [docker.io/holdfast/shop:1, docker.io/holdfast/shop:blue]
   containerfile: images/shop/Containerfile

@@ -1,5 +1,5 @@
-# The platform under test, described for the suite. A real deployment gets a copy of this file with its own values.
-# What each key means: support/holdfast/profiles/model.py; a mistake is told with the key that was probably meant.
+# Describes the platform under test to holdfast. For a real deployment, copy this file and change its values.
+# support/docs/profile-reference.md explains each key. For a misspelt key, holdfast suggests the right one.
 promises: [jewelry-shop]
 cluster: {namespace: jewelry-shop}
 workloads:
@@ -88,9 +88,9 @@ own:
   signing_key: app-secrets/DJANGO_SECRET_KEY
   settings: app-config                      # the ConfigMap of the application
   version: app-config/APP_VERSION
-  manage: python manage.py                  # how an instance lists its migrations
-  served_by_header: true                    # answers name the instance that was asked
-  drafts: true                              # what this deployment of the shop has
+  manage: python manage.py                  # used to list the migrations in a pod
+  served_by_header: true                    # responses name the pod that served them
+  drafts: true                              # from here on: the optional features of this deployment
   jobs: true
   receipts: true
   gold_price: true

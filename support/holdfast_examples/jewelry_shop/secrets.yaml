@@ -1,4 +1,4 @@
-# Secrets made at delivery and kept at redelivery: name -> key -> how the value is made.
+# Secrets that the first deployment generates and later ones keep: name -> key -> how to generate the value.
 app-secrets:
   DJANGO_SECRET_KEY: signing_key
   PLATFORM_ADMIN_PASSWORD: random
@@ -18,4 +18,4 @@ pgbackrest-authority: {ca.crt: authority}
 pgbackrest-server: {leaf: {name: pgbackrest, for: [server]}}
 pgbackrest-client: {leaf: {name: repository, for: [client]}}
 pgbackrest-member: {leaf: {name: pgbackrest-source, for: [server, client]}}
-pgbackrest-restore: {leaf: {name: restore, for: [client]}}   # admitted by the read-only server alone
+pgbackrest-restore: {leaf: {name: restore, for: [client]}}   # only the read-only server accepts this certificate

@@ -1,4 +1,4 @@
-# From release c1a437c (format 1), which knew only this system, to today. Read by holdfast/base/releases.py.
+# Maps release c1a437c (format 1), which supported only this system, to the current one. Read by holdfast/base/releases.py.
 
 # Old tag -> today's.
 tags:
@@ -41,7 +41,7 @@ features:
   features/jewelry-shop/sign_in.feature: features/jewelry-shop/selling/sign_in.feature
   features/jewelry-shop/tenant_isolation.feature: features/jewelry-shop/selling/tenant_isolation.feature
 
-# What a profile of format 1 took for granted.
+# The values that a profile of format 1 implied.
 profile_base:
   promises: [jewelry-shop]
   workloads:
@@ -124,10 +124,10 @@ profile_keys:
   expected.JS-1202: null
   expected: expected
 
-# Old name of a part -> today's, in configuration.secrets.
+# Old workload name -> today's, in configuration.secrets.
 profile_parts: {django: application, nginx: front, worker: background worker, watcher: cache watcher}
 
-# For the gap of this name: old words -> today's. "*": other words stay; without it they do not fit.
+# By step placeholder: old phrase -> today's. With "*", other phrases stay as they are; without it, they do not match.
 words:
   cache_loss: {crashes: crashes, is deleted by force: is killed without warning}
   database_loss: {has all its processes killed: crashes, is deleted by force: is killed without warning}
@@ -153,7 +153,7 @@ words:
   person: {sales person: salesperson, "*": true}
   reduction: {nothing: "no", "*": true}
 
-# Old sentence -> those that together do and check the same. Model-labelled, by comparing the steps of both releases.
+# Old step -> the steps that together do and check the same. Model-labelled, by comparing the steps of both releases.
 sentences:
   the budget of the shop is read:
     - the resource limits are looked up
@@ -596,7 +596,7 @@ sentences:
   meanwhile the others never paused for more than "15 seconds", and every valuation is done:
     - the other workers went on without losing a valuation
 
-# Old sentence without an exact successor -> how today's differ, then the nearest ones. Model-labelled.
+# Old step without an exact successor -> how today's steps differ, then the nearest ones. Model-labelled.
 nearest:
   every agreed setting and secret is there with a real value:
     - it also checks the length of the signing key

@@ -1,1 +1,1 @@
-"""The jewelry shop: tills and stock, parts and addresses, database and cache, and what becomes of them in a failure."""
+"""The jewelry shop's binding: the API clients, traffic and checks that its steps use."""

@@ -1,4 +1,4 @@
-"""The shop's own interface as its people use it: the platform administrator, and the staff of one shop."""
+"""Clients for the shop's REST API, as the platform administrator and the staff of a shop use it."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from holdfast import HttpResponse, Unknown
 
 Body = dict[str, Any]
 
-_PAGES = 200  # pages of a list at most: 20 sales a second for seven minutes, the longest run, are 168 pages of 50
+_MAX_PAGES = 200  # the longest run makes 20 sales a second for seven minutes, which fill 168 pages of 50
 
 
 class Sender(Protocol):
@@ -23,7 +23,7 @@ class Sender(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Person:
-    """Somebody who can sign in."""
+    """The credentials and role of a user."""
 
     username: str
     password: str
@@ -35,7 +35,7 @@ class Person:
 
 @dataclass(frozen=True, slots=True)
 class OpenShop:
-    """A shop of the suite's own, as its opening was confirmed."""
+    """A shop (tenant) that a scenario uses, with the ids of its branch and till, and its two users."""
 
     tenant_id: str
     slug: str
@@ -49,139 +49,149 @@ class OpenShop:
 
 
 class Visitor:
-    """Nobody yet: may ask for health and sign in."""
+    """An API client that is not signed in yet."""
 
-    def __init__(self, way: Sender) -> None:
-        self.way = way
+    def __init__(self, client: Sender) -> None:
+        self.way = client
 
     def sign_in(self, username: str, password: str) -> HttpResponse:
-        """One attempt to sign in; whatever came back is the answer."""
+        """Send one sign-in request, and return the response, whatever its status."""
         return self.way.send("POST", "/api/auth/login/", {"username": username, "password": password})
 
     def session(self, person: Person) -> Session:
-        """A session of that person. Raises Unknown when signing in fails: what follows could not be judged."""
-        answer = self.sign_in(person.username, person.password)
-        token = answer.json_field("access")
-        if answer.status != 200 or not token:
-            raise Unknown(f"{person.username} could not sign in: {answer}")
+        """Sign the user in, and return an authenticated client. Raise Unknown if the sign-in fails."""
+        response = self.sign_in(person.username, person.password)
+        token = response.json_field("access")
+        if response.status != 200 or not token:
+            raise Unknown(f"{person.username} could not sign in: {response}")
         return Session(self.way, str(token))
 
 
 class Session:
-    """Somebody who is signed in. Every method is one call and returns its answer, good or bad."""
+    """An API client with a user's access token. Its request methods return the response without checking
+    the status.
+    """
 
-    def __init__(self, way: Sender, token: str) -> None:
-        self.way = way
+    def __init__(self, client: Sender, token: str) -> None:
+        self.way = client
         self._token = token
 
-    def over(self, way: Sender) -> Session:
-        """The same sign-in used over another way, such as straight to one instance."""
-        return Session(way, self._token)
+    def over(self, client: Sender) -> Session:
+        """Return a session that sends the same token through another HTTP client, such as one for a single pod."""
+        return Session(client, self._token)
 
     @property
     def authorization(self) -> Mapping[str, str]:
-        """The header that carries the sign-in."""
+        """The Authorization header with the access token."""
         return {"Authorization": f"Bearer {self._token}"}
 
     def send(self, method: str, path: str, body: Any = None, within: float = 12.0) -> HttpResponse:
-        """Any call of the shop's interface."""
+        """Send an authenticated request with a timeout of `within` seconds."""
         return self.way.send(method, path, body, self.authorization, within)
 
     def profile(self) -> HttpResponse:
-        """Who the shop thinks this is."""
+        """Request the profile of the signed-in user."""
         return self.send("GET", "/api/user/profile/")
 
     def rows(self, path: str) -> list[Body]:
-        """All rows of a list, page by page. Raises Unknown when a page does not come."""
+        """Return all rows of a paginated list. Raise Unknown if a page cannot be read."""
         return list(self.each_row(path))
 
     def each_row(self, path: str) -> Iterator[Body]:
-        """The same; a page is asked for when its first row is wanted."""
-        joint = "&" if "?" in path else "?"
-        for page in range(1, _PAGES + 1):
-            answer = self.send("GET", path if page == 1 else f"{path}{joint}page={page}")
-            if answer.status != 200:
-                raise Unknown(f"a list could not be read: {answer}")
-            body = answer.body
-            yield from body if isinstance(body, list) else body["terminals" if "terminals" in body else "results"]
-            if isinstance(body, list) or not body.get("next"):
+        """Yield the rows of a paginated list, fetching pages lazily. Raise Unknown if a page cannot be read."""
+        separator = "&" if "?" in path else "?"
+        for page in range(1, _MAX_PAGES + 1):
+            response = self.send("GET", path if page == 1 else f"{path}{separator}page={page}")
+            if response.status != 200:
+                raise Unknown(f"a page of a list could not be fetched from the shop's API: {response}")
+            body = response.body
+            if isinstance(body, list):
+                yield from body
                 return
-        raise Unknown(f"{path} did not end after {_PAGES} pages")
+            yield from body["terminals" if "terminals" in body else "results"]
+            if not body.get("next"):
+                return
+        raise Unknown(f"the list at {path} has more than {_MAX_PAGES} pages")
 
     def add_branch(self, name: str) -> HttpResponse:
-        """A further branch of the own shop."""
+        """Create a branch in the user's shop."""
         return self.send("POST", "/api/branches/", {"name": name, "address": "Market 1", "phone": "0100"})
 
     def add_till(self, code: str, branch: str) -> HttpResponse:
-        """A further till of a branch."""
+        """Create a till (a point-of-sale terminal) in the branch with this id."""
         return self.send("POST", "/api/terminals/", {"terminal_id": code, "branch": branch})
 
     def add_category(self, name: str, tenant: str) -> HttpResponse:
-        """A category of goods."""
+        """Create an inventory category in the tenant with this id."""
         return self.send("POST", "/api/inventory/categories/create/", {"name": name, "parent": None, "tenant": tenant})
 
     def add_item(self, body: Body) -> HttpResponse:
-        """A piece of jewellery, with its opening stock."""
+        """Create an inventory item with its initial stock."""
         return self.send("POST", "/api/inventory/items/create/", body)
 
     def item(self, item: str) -> HttpResponse:
-        """One piece as the shop shows it."""
+        """Request the inventory item with this id."""
         return self.send("GET", f"/api/inventory/items/{item}/")
 
     def adjust(self, item: str, kind: str, quantity: int) -> HttpResponse:
-        """A correction of stock: ADD, DEDUCT or SET."""
+        """Change the stock of the item with this id. `kind` is ADD, DEDUCT or SET."""
         body = {"adjustment_type": kind, "quantity": quantity, "reason": "stocktaking"}
         return self.send("POST", f"/api/inventory/items/{item}/adjust-stock/", body)
 
     def sell(self, terminal: str, lines: Sequence[tuple[str, int]], tax: str = "10.00", note: str = "") -> HttpResponse:
-        """A sale of pieces, as (id, quantity) per line; the shop computes the sums."""
+        """Make a cash sale at a till. Each line is (item id, quantity), and the shop computes the amounts."""
         items = [{"inventory_item_id": item, "quantity": quantity, "notes": note} for item, quantity in lines]
         return self.place(order(terminal, items, tax_rate=tax))
 
     def place(self, body: Body) -> HttpResponse:
-        """A sale that is described in full."""
+        """Make a sale from a complete request body."""
         return self.send("POST", "/api/pos/sales/create/", body)
 
     def preview(self, body: Body) -> HttpResponse:
-        """What a sale would cost; nothing is sold."""
+        """Request the totals of a sale without making it."""
         return self.send("POST", "/api/pos/calculate-totals/", body)
 
     def sale(self, sale: str) -> HttpResponse:
-        """One sale as the shop shows it."""
+        """Request the sale with this id."""
         return self.send("GET", f"/api/sales/{sale}/")
 
     def value_stock(self, pace_ms: int = 0) -> HttpResponse:
-        """Hands the valuation of the stock to the background; it rests `pace_ms` after each kind of goods."""
+        """Queue a background job that computes the value of the stock, pausing `pace_ms` after each item."""
         return self.send("POST", "/api/jobs/valuations/", {"pace_ms": pace_ms})
 
     def job(self, job: str) -> HttpResponse:
-        """How far a piece of background work is."""
+        """Request the status and progress of the background job with this id."""
         return self.send("GET", f"/api/jobs/{job}/")
 
     def gold_price(self) -> HttpResponse:
-        """The latest gold price with its age."""
+        """Request the latest gold price and its age."""
         return self.send("GET", "/api/pricing/gold/")
 
     def day(self, day: str) -> HttpResponse:
-        """The figures of one day, such as 2026-03-02."""
+        """Request the sales report for a date, such as 2026-03-02."""
         return self.send("GET", f"/api/reports/day/?date={day}")
 
     def park_basket(self, name: str, content: str, ttl_s: int) -> HttpResponse:
-        """Parks a basket in the cache; the answer tells how many followers have it."""
+        """Save a basket in the cache for `ttl_s` seconds. The response says how many replicas have it."""
         return self.send("PUT", f"/api/pos/drafts/{name}/", {"content": content, "ttl_s": ttl_s})
 
     def basket(self, name: str) -> HttpResponse:
-        """A parked basket with the seconds that it will still be kept."""
+        """Request a saved basket and its remaining TTL."""
         return self.send("GET", f"/api/pos/drafts/{name}/")
 
 
-def order(terminal: str, items: Sequence[Body], **others: Any) -> Body:
-    """A sale as it is sent: paid in cash, ten percent tax and no discount unless said otherwise."""
-    usual: Body = {"payment_method": "CASH", "tax_rate": "10.00", "discount_value": "0.00"}
-    given = {name: value for name, value in others.items() if value is not None}  # the published shop refuses null
-    return {"terminal_id": terminal, "items": list(items), **usual, **given}
+def order(terminal: str, items: Sequence[Body], **overrides: Any) -> Body:
+    """Build the request body of a sale. The defaults are cash payment, 10% tax and no discount."""
+    defaults: Body = {"payment_method": "CASH", "tax_rate": "10.00", "discount_value": "0.00"}
+    given = {name: value for name, value in overrides.items() if value is not None}  # the published shop rejects null
+    return {"terminal_id": terminal, "items": list(items), **defaults, **given}
 
 
-def spelt_alike(told: Mapping[str, Any], **names: str) -> Body:
-    """An answer or a row with each of these fields, also where it has the published shop's name for it."""
-    return {**{ours: told[theirs] for ours, theirs in names.items() if theirs in told}, **told}
+def spelt_alike(record: Mapping[str, Any], **aliases: str) -> Body:
+    """Return a copy of a response body or row, with missing fields filled in from their aliases.
+
+    The published (upstream) shop names some fields differently from the example. `tenant_id="tenant"` copies the field
+    `tenant` to `tenant_id`, unless that is already present.
+    """
+    aliased = {name: record[alias] for name, alias in aliases.items() if alias in record}
+    return {**aliased, **record}

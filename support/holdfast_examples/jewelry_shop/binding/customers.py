@@ -1,4 +1,4 @@
-"""The shop's customers: they buy, look, order valuations and open dashboards while something breaks."""
+"""The traffic that runs during a fault: sales, item reads, stock valuation jobs and dashboard requests."""
 
 from __future__ import annotations
 
@@ -28,24 +28,24 @@ from holdfast_examples.jewelry_shop.binding.store import Store
 SALES, LOOKS, WORK, JOBS, PAGES, READY, ALIVE = "sales", "looks", "work", "jobs", "page", "ready", "alive"
 INSTANCES, THROUGH = "instances", "through"  # shared steps look for these probe names
 
-_INSTANCE_RATE = 3.0  # sales per second at the instances in turn: one per second for each of three
-_WORK_RATE = 2.0  # valuations per second: every worker gets some within a few seconds
-_WORK_BESIDE_RATE = 1.0  # of a whole shop, at a commit for each kind of goods: two saturate two slow processors
-_ENTRANCE_RATE = 10.0  # looks per second at each entrance
-_BUYERS = 0.2  # of the customers buy, the others look
-_HURRY = 3  # multiple of their rate at most, before a fault and after it
-_FEW_LOOKS = 20  # at one instance before the fault
-_FEW_JOBS = 20  # accepted before the fault: ten seconds of two a second
-_FEW_PAGES = 5  # seconds of one a second
-_VALUED = 5  # kinds of goods to be valued: a job of five steps takes the background a fraction of a second
-_HEALTH_RATE = 1.0  # questions per second at each instance, for each of its pages
-_HEALTH_S = 3.0  # seconds for an answer: the pages promise one within 2
-_COMPANY = "Goldregen"  # whose shop they come to
-_GOODS = 20  # kinds of goods: sales of one piece wait for each other
-_PAGE = 50  # goods on one page of the list
-_PLENTY = 100_000  # pieces of each: no run can sell them
-_TILLS = 4  # further tills: different tills compete for goods only
-_READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy machine
+_POD_SALES_RATE = 3.0  # sales per second, sent to the pods in turn: one per second for each of three
+_JOB_RATE = 2.0  # valuations per second, so that every worker gets some within a few seconds
+_EXTRA_JOB_RATE = 1.0  # for a fully stocked shop, at one commit per item; two per second saturate two slow CPUs
+_INGRESS_RATE = 10.0  # reads per second through each ingress node
+_SALES_SHARE = 0.2  # of mixed traffic; the rest are reads
+_MAX_RATE_FACTOR = 3  # how far the rate may be raised just before and after a fault
+_MIN_READS = 20  # at one pod before the fault
+_MIN_JOBS = 20  # accepted before the fault: ten seconds at two per second
+_MIN_PAGES = 5  # before the fault: five seconds at one per second
+_ITEMS_TO_VALUE = 5  # a job of five steps takes a fraction of a second
+_HEALTH_RATE = 1.0  # requests per second to each health endpoint of each pod
+_HEALTH_TIMEOUT_S = 3.0  # the endpoints should respond within 2 s
+_COMPANY = "Goldregen"
+_ITEMS_TO_SELL = 20  # several, because sales of the same item wait for its row lock
+_PAGE_SIZE = 50  # of the inventory list
+_LARGE_QUANTITY = 100_000  # more than any run can sell
+_EXTRA_TILLS = 4  # sales at different tills contend only for items
+_READ_TIMEOUT_S = 15.0  # for a few thousand rows on a busy node
 _TITLES: Mapping[str, str] = {
     SALES: "sales at the entrance",
     INSTANCES: "sales at each instance",
@@ -53,9 +53,9 @@ _TITLES: Mapping[str, str] = {
 }
 _SPEC = TrafficSpec(writes_noun="sales")
 _TITLED_SPEC = replace(_SPEC, titles=_TITLES)
-# A sale or job that surely was not done: refused for a reason, or given up before anything was stored.
-_REFUSED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "outcome", "not_done"))
-_SALES = """
+# These responses prove that a sale or job was not stored: it was rejected, or aborted before the commit.
+_REJECTED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "outcome", "not_done"))
+_SALES_SQL = """
 SELECT l.notes AS note, s.id AS id, s.sale_number AS sale_number, s.total AS total,
        l.inventory_item_id AS item, l.quantity AS quantity
 FROM sale_items l JOIN sales s ON s.id = l.sale_id WHERE l.notes LIKE %s
@@ -64,151 +64,155 @@ FROM sale_items l JOIN sales s ON s.id = l.sale_id WHERE l.notes LIKE %s
 
 @dataclass(slots=True)
 class Customers(Traffic):
-    """Traffic of people who have a shop to buy in."""
+    """The running probes that act as the customers of one shop."""
 
     specification: TrafficSpec = field(default=_SPEC, kw_only=True)
     system: Shop | None = None
     store: Store | None = None
-    earlier: str = ""  # id of the newest sale that an existing shop had before they came
+    earlier: str = ""  # the id of an existing shop's newest sale before the traffic started
 
     def stored(self, host: str) -> Iterable[StoredRow]:
-        """The sales of this ledger as one database member has them. Raises SqlError."""
+        """Read this traffic's sales from the database server at `host`. Raise SqlError if the query fails."""
         assert self.system is not None
-        found = self.system.sql.ask(host, _SALES, [f"lg:{self.ledger}:%"], within=_READ_S)
+        sale_lines = self.system.sql.ask(host, _SALES_SQL, [f"lg:{self.ledger}:%"], within=_READ_TIMEOUT_S)
         rows = [
-            row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), _facts(row))
-            for row in found
+            row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), _sale_fields(row))
+            for row in sale_lines
         ]
         return [row for row in rows if row]
 
     def listed(self) -> Iterable[StoredRow]:
-        """The sales as the shop itself lists them through the public entrance."""
+        """Read this traffic's sales from the shop's API, through the ingress."""
         return _listed(self)
 
     def request(self) -> tuple[str, Mapping[str, str]]:
-        """The list of goods of the customers' shop, through the public entrance.
+        """Return the URL and headers for a load test: the shop's inventory list, through the ingress.
 
-        The shop gets a full page of goods first: the more of the work is the application's, the less of the machine
-        goes into asking.
+        This first fills one page of the list. The more work a request is for the application, the less CPU goes into
+        generating the load.
         """
         store = store_of(self)
         assert self.system is not None
-        for number in range(len(store.pieces), _PAGE):
+        for number in range(len(store.pieces), _PAGE_SIZE):
             store.stock(f"GOODS{number:02}", "750.00", 10)
-        return f"{_entrance(self.system)}/api/inventory/items/", _headers(self.system, store)
+        return f"{_ingress_url(self.system)}/api/inventory/items/", _salesperson_headers(self.system, store)
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
-        """Others look at the same goods through each of these entrances, by the machine's name."""
+        """Start one more read probe through each ingress address. `entrances` maps node names to addresses."""
         store, system = store_of(self), self.system
         assert system is not None
-        scheme, item, headers = system.profile.site.scheme, store.pieces[0].id, _headers(system, store)
+        scheme, item, headers = system.profile.site.scheme, store.pieces[0].id, _salesperson_headers(system, store)
         probes = [
-            read_probe(f"{THROUGH}-{name}", _ENTRANCE_RATE, f"{scheme}://{address}", item, headers)
+            read_probe(f"{THROUGH}-{name}", _INGRESS_RATE, f"{scheme}://{address}", item, headers)
             for name, address in entrances.items()
         ]
-        self.running_probes.extra_runs.append(system.observer.start(_plan(system, probes)))
+        self.running_probes.extra_runs.append(system.observer.start(_probe_plan(system, probes)))
 
 
 def buy(system: Shop, rate: float) -> Customers:
-    """Customers of a new shop buy at the public entrance, and somebody writes to the leader by its own name.
+    """Create a shop, and start `rate` sales per second through the ingress, plus direct writes to the database.
 
-    Both together, because only new connections to the leader can show two members that confirm at once.
+    The direct writes are needed because only new connections to the primary can reveal a split brain.
     """
-    store, tills = _stocked(system)
-    name = new_ledger(system)
-    # Before the first row can be written; undone after the probes have ended and the shop is whole again.
-    system.clean_up("remove the rows of the probes", lambda: system.database.own_table.forget(name))
-    system.database.own_table.make(name)  # refused with its remedy where the profile names no table
-    sales = _selling(SALES, rate, [_entrance(system)], _headers(system, store), name, store, tills)
-    direct, earlier = stores.primary_writer(system, name), _newest_sale(store)
-    left = [direct.asking(statement) for statement in system.database.own_table.left(name)]
-    run = system.observer.start(replace(_plan(system, []), probes=[sales, direct], left=left))
-    members = None if system.database.entry.account.table_schema else system.database  # known by their addresses
+    store, tills = _open_stocked_store(system)
+    ledger = new_ledger(system)
+    # Registered before any row is written. It runs after the probes have stopped and the shop has recovered.
+    system.clean_up("remove the rows that the probes wrote", lambda: system.database.own_table.forget(ledger))
+    system.database.own_table.make(ledger)  # raises with a remedy if the profile names no table
+    sales = _sales_probe(SALES, rate, [_ingress_url(system)], _salesperson_headers(system, store), ledger, store, tills)
+    direct, previous_id = stores.primary_writer(system, ledger), _newest_sale_id(store)
+    clean_up_requests = [direct.asking(statement) for statement in system.database.own_table.left(ledger)]
+    run = system.observer.start(replace(_probe_plan(system, []), probes=[sales, direct], left=clean_up_requests))
+    members = None if system.database.entry.account.table_schema else system.database  # identified by address
     return Customers(
-        run, name, SALES, specification=_TITLED_SPEC, members=members, system=system, store=store, earlier=earlier
+        run, ledger, SALES, specification=_TITLED_SPEC, members=members, system=system, store=store, earlier=previous_id
     )
 
 
 def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
-    """Beside the customers, somebody buys at each of these instances in turn, past entrance and front."""
+    """Add a probe to the traffic that makes sales directly at these pods in turn, bypassing ingress and proxy."""
     store = store_of(traffic)
-    bases = [f"http://{pod.ip}:{system.profile.entry('application').port}" for pod in pods]
-    probe = _selling(INSTANCES, _INSTANCE_RATE, bases, _headers(system, store), traffic.ledger, store)
-    traffic.running_probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
+    base_urls = [f"http://{pod.ip}:{system.profile.entry('application').port}" for pod in pods]
+    probe = _sales_probe(
+        INSTANCES, _POD_SALES_RATE, base_urls, _salesperson_headers(system, store), traffic.ledger, store
+    )
+    traffic.running_probes.extra_runs.append(system.observer.start(_probe_plan(system, [probe])))
     traffic.running_probes.addressed_pods = [pod.name for pod in pods]
 
 
 def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
-    """Beside the customers, somebody asks each of these instances in turn whether it is ready, and alive."""
+    """Add probes to the traffic that poll the readiness and liveness endpoints of these pods in turn."""
     port, headers = system.profile.entry("application").port, {"Host": system.profile.site.host}
 
-    def asking(name: str, page: str) -> HttpProbe:
-        urls = [f"http://{pod.ip}:{port}{page}" for pod in pods]
-        return HttpProbe(name, _HEALTH_RATE * len(pods), urls, headers, within=_HEALTH_S)
+    def health_probe(name: str, path: str) -> HttpProbe:
+        urls = [f"http://{pod.ip}:{port}{path}" for pod in pods]
+        return HttpProbe(name, _HEALTH_RATE * len(pods), urls, headers, within=_HEALTH_TIMEOUT_S)
 
-    plan = ProbePlan([asking(READY, "/health/ready/"), asking(ALIVE, "/health/live/")], LONGEST_S)
+    plan = ProbePlan([health_probe(READY, "/health/ready/"), health_probe(ALIVE, "/health/live/")], LONGEST_S)
     traffic.running_probes.extra_runs.append(system.observer.start(plan))
 
 
 def work_for_workers(system: Shop, traffic: Traffic) -> None:
-    """Beside the customers, the shop's owner has the stock valued again and again in the background."""
+    """Add a probe to the traffic that keeps requesting stock valuation jobs, so that the workers are busy."""
     headers = {**store_of(traffic).owner.authorization, "Host": system.profile.site.host}
-    url = f"{_entrance(system)}/api/jobs/valuations/"
-    probe = HttpProbe(WORK, _WORK_BESIDE_RATE, [url], headers, "POST", {"pace_ms": 0}, (202,))
-    traffic.running_probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
+    url = f"{_ingress_url(system)}/api/jobs/valuations/"
+    probe = HttpProbe(WORK, _EXTRA_JOB_RATE, [url], headers, "POST", {"pace_ms": 0}, (202,))
+    traffic.running_probes.extra_runs.append(system.observer.start(_probe_plan(system, [probe])))
 
 
 def look(system: Shop, rate: float) -> Customers:
-    """Customers of a new shop look at its goods through the public entrance."""
+    """Create a shop, and start reading one of its items through the ingress, `rate` times per second."""
     store = system.open_store(_COMPANY)
     piece = store.stock("RING", "750.00", 10)
-    probe = read_probe(LOOKS, rate, _entrance(system), piece.id, _headers(system, store))
-    run = system.observer.start(_plan(system, [probe], spares="always"))
+    probe = read_probe(LOOKS, rate, _ingress_url(system), piece.id, _salesperson_headers(system, store))
+    run = system.observer.start(_probe_plan(system, [probe], spares="always"))
     return Customers(run, "", LOOKS, specification=_TITLED_SPEC, system=system, store=store)
 
 
 def trade(system: Shop, rate: float) -> Customers:
-    """Customers of a new shop look at its goods, and every fifth of them buys, through the public entrance."""
-    store, tills = _stocked(system)
-    headers, ledger = _headers(system, store), new_ledger(system)
-    looking = read_probe(LOOKS, rate * (1 - _BUYERS), _entrance(system), store.pieces[0].id, headers)
-    buying = _selling(SALES, rate * _BUYERS, [_entrance(system)], headers, ledger, store, tills)
-    earlier = _newest_sale(store)
-    run = system.observer.start(_plan(system, [looking, buying], spares="always"))
-    return Customers(run, ledger, LOOKS, specification=_TITLED_SPEC, system=system, store=store, earlier=earlier)
+    """Create a shop, and start `rate` requests per second through the ingress: 80% item reads and 20% sales."""
+    store, tills = _open_stocked_store(system)
+    headers, ledger = _salesperson_headers(system, store), new_ledger(system)
+    reads = read_probe(LOOKS, rate * (1 - _SALES_SHARE), _ingress_url(system), store.pieces[0].id, headers)
+    sales = _sales_probe(SALES, rate * _SALES_SHARE, [_ingress_url(system)], headers, ledger, store, tills)
+    previous_id = _newest_sale_id(store)
+    run = system.observer.start(_probe_plan(system, [reads, sales], spares="always"))
+    return Customers(run, ledger, LOOKS, specification=_TITLED_SPEC, system=system, store=store, earlier=previous_id)
 
 
 def look_at_instances(system: Shop, rate: float) -> Customers:
-    """Customers of a new shop look at its goods at every instance of the application, past entrance and front."""
+    """Create a shop, and start `rate` item reads per second directly at each ready application pod."""
     store, pods = system.open_store(_COMPANY), system.parts.ready_pods("application")
     piece, port = store.stock("RING", "750.00", 10), system.profile.entry("application").port
     probes = [
-        read_probe(f"{LOOKS}-{number}", rate, f"http://{pod.ip}:{port}", piece.id, _headers(system, store))
+        read_probe(f"{LOOKS}-{number}", rate, f"http://{pod.ip}:{port}", piece.id, _salesperson_headers(system, store))
         for number, pod in enumerate(pods)
     ]
     if not probes:
-        raise Unknown("no instance of the application is ready")
-    run = system.observer.start(_plan(system, probes))
-    spec = replace(_SPEC, min_successes=_FEW_LOOKS)
+        raise Unknown("no pod of the application is ready")
+    run = system.observer.start(_probe_plan(system, probes))
+    spec = replace(_SPEC, min_successes=_MIN_READS)
     customers = Customers(run, "", probes[0].name, system=system, store=store, specification=spec)
     customers.running_probes.addressed_pods = [pod.name for pod in pods]
     return customers
 
 
 def order_valuations(system: Shop, company: str) -> Customers:
-    """The owner of a new shop hands the valuation of its stock to the background, again and again."""
+    """Create a shop, and start a probe that keeps requesting stock valuation jobs as its owner."""
     store = system.open_store(company)
-    for number in range(_VALUED):
-        store.stock(f"RING{number:02}", "750.00", _PLENTY)
+    for number in range(_ITEMS_TO_VALUE):
+        store.stock(f"RING{number:02}", "750.00", _LARGE_QUANTITY)
     headers = {**store.owner.authorization, "Host": system.profile.site.host}
-    url, told = f"{_entrance(system)}/api/jobs/valuations/", {"id": "id"}
-    probe = WriteProbe(JOBS, _WORK_RATE, [url], headers, {"pace_ms": 0}, told, expect_status=(202,), rejected=_REFUSED)
-    run = system.observer.start(_plan(system, [probe]))
-    return Customers(run, "", JOBS, system=system, store=store, specification=replace(_SPEC, min_successes=_FEW_JOBS))
+    url, response_fields = f"{_ingress_url(system)}/api/jobs/valuations/", {"id": "id"}
+    probe = WriteProbe(
+        JOBS, _JOB_RATE, [url], headers, {"pace_ms": 0}, response_fields, expect_status=(202,), rejected=_REJECTED
+    )
+    run = system.observer.start(_probe_plan(system, [probe]))
+    return Customers(run, "", JOBS, system=system, store=store, specification=replace(_SPEC, min_successes=_MIN_JOBS))
 
 
 def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: str) -> Customers:
-    """One visitor opens the dashboard at each of these instances once a second, always with the same cookie."""
+    """Start requesting the dashboard from each pod once a second with a session cookie, expecting `username`."""
     port, host = system.profile.entry("application").port, system.profile.site.host
     probes = [
         HttpProbe(
@@ -220,84 +224,93 @@ def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: st
         )
         for number, pod in enumerate(pods)
     ]
-    run = system.observer.start(_plan(system, probes))
-    spec = replace(_SPEC, min_successes=_FEW_PAGES)
+    run = system.observer.start(_probe_plan(system, probes))
+    spec = replace(_SPEC, min_successes=_MIN_PAGES)
     customers = Customers(run, "", probes[0].name, specification=spec)
     customers.running_probes.addressed_pods = [pod.name for pod in pods]
     return customers
 
 
-def _selling(
+def _sales_probe(
     name: str,
     rate: float,
-    bases: Sequence[str],
+    base_urls: Sequence[str],
     headers: Mapping[str, str],
     ledger: str,
     store: Store,
     tills: Sequence[str] = (),
 ) -> WriteProbe:
-    """Sells one piece per attempt, of the shop's goods in turn: sales of the same kind wait for each other."""
+    """Build a probe that sells one unit per request. It rotates through the items to avoid lock contention."""
     line = {"inventory_item_id": "{item}", "quantity": 1, "notes": "{note}"}
     sale = {"terminal_id": "{till}", "items": [line], "payment_method": "CASH", "tax_rate": "10.00"}
     return WriteProbe(
         name,
         rate,
-        [f"{base}/api/pos/sales/create/" for base in bases],
+        [f"{base}/api/pos/sales/create/" for base in base_urls],
         headers,
         {**sale, "discount_value": "0.00"},
         {"id": "id", "sale_number": "sale_number", "total": "total"},
         ledger,
         {"till": [store.shop.terminal_id, *tills], "item": [piece.id for piece in store.pieces]},
         {"item": "{item}", "quantity": "1"},
-        rejected=_REFUSED,
+        rejected=_REJECTED,
     )
 
 
-def _stocked(system: Shop) -> tuple[Store, list[str]]:
+def _open_stocked_store(system: Shop) -> tuple[Store, list[str]]:
+    """Create a shop with plenty of stock and extra tills. Return it with the ids of those tills."""
     store = system.open_store(_COMPANY)
-    for number in range(_GOODS):
-        store.stock(f"RING{number:02}", "750.00", _PLENTY)
-    return store, store.open_tills(_TILLS)
+    for number in range(_ITEMS_TO_SELL):
+        store.stock(f"RING{number:02}", "750.00", _LARGE_QUANTITY)
+    return store, store.open_tills(_EXTRA_TILLS)
 
 
 def store_of(traffic: Traffic) -> Store:
-    """The shop of these customers. Raises Unknown when they have none."""
+    """Return the shop that the traffic uses. Raise Unknown if it has none."""
     if not isinstance(traffic, Customers) or traffic.store is None:
-        raise Unknown("these customers have no shop to buy in")
+        raise Unknown("this step needs traffic that uses a shop, but the scenario's traffic has none")
     return traffic.store
 
 
-def _entrance(system: Shop) -> str:
+def _ingress_url(system: Shop) -> str:
     return f"{system.profile.site.scheme}://{system.entrance_addresses[0]}"
 
 
-def _headers(system: Shop, store: Store) -> Mapping[str, str]:
+def _salesperson_headers(system: Shop, store: Store) -> Mapping[str, str]:
     return {**store.till.authorization, **system.forwarded, "Host": system.profile.site.host}
 
 
-def _plan(
+def _probe_plan(
     system: Shop, probes: Sequence[HttpProbe | WriteProbe], spares: Literal["until_fault", "always"] = "until_fault"
 ) -> ProbePlan:
-    """Under a rate limit a 429 slows the probes down, and counts as no attempt.
+    """Build the observer's plan for these probes.
 
-    During a fault, writes keep their rate: a lost one, or a second leader, shows only where one was made.
+    If the shop has a rate limit, a 429 slows the probes down and does not count as an attempt. By default (`spares`),
+    they keep their rate during a fault, because a lost write or a second primary only shows if a write was sent.
     """
     return ProbePlan(probes, LONGEST_S, yields=not system.own.unlimited_requests, spares=spares)
 
 
-def _newest_sale(store: Store) -> str:
-    return str(next(store.owner.each_row("/api/sales/"), {"id": ""})["id"]) if store.shop.existing else ""
+def _newest_sale_id(store: Store) -> str:
+    """Return the id of the newest sale of a pre-existing shop, or an empty string if the shop is new or has none."""
+    if not store.shop.existing:
+        return ""
+    newest = next(store.owner.each_row("/api/sales/"), {"id": ""})
+    return str(newest["id"])
 
 
 def _listed(traffic: Customers) -> list[StoredRow]:
-    """The published shop lists sales without their lines: those come from the database, the rest from the list."""
+    """Read the traffic's sales from the shop's API, as one row for each line of a sale.
+
+    The published shop lists sales without their lines, so those are then read from the database.
+    """
     assert traffic.system is not None
     newest_first = store_of(traffic).owner.each_row("/api/sales/")
     sales = list(takewhile(lambda sale: sale["id"] != traffic.earlier, newest_first))
     lines: dict[str, list[Row]] = defaultdict(list)
     if any("items" not in sale for sale in sales):
-        leader = traffic.system.database.leader_address
-        for row in traffic.system.sql.ask(leader, _SALES, [f"lg:{traffic.ledger}:%"], within=_READ_S):
+        primary = traffic.system.database.leader_address
+        for row in traffic.system.sql.ask(primary, _SALES_SQL, [f"lg:{traffic.ledger}:%"], within=_READ_TIMEOUT_S):
             lines[str(row["id"])].append({**row, "inventory_item": row["item"], "notes": row["note"]})
     rows = []
     for sale in sales:
@@ -308,21 +321,22 @@ def _listed(traffic: Customers) -> list[StoredRow]:
     return [row for row in rows if row]
 
 
-def _facts(row: Row) -> dict[str, str]:
+def _sale_fields(row: Row) -> dict[str, str]:
+    """Return the fields of a stored sale that are compared with its confirmation."""
     return {name: str(row[name]) for name in ("id", "sale_number", "total")}
 
 
 def give_work_to_all(system: Shop, traffic: Traffic) -> None:
-    """Beside the customers, every instance of the application sells and the workers have jobs to do."""
+    """Add probes to the traffic that make sales at every application pod, and queue jobs for the workers."""
     buy_at_instances(system, traffic, system.parts.ready_pods("application"))
     if system.own.jobs:
         work_for_workers(system, traffic)
 
 
-# What customers do, and how often in a second. Buying shows by the tenth of a second how long the shop is away; who
-# looks comes more often, so that two minutes give the 3,000 requests of a verdict; before a rush only as usual.
-# During a fault, twenty sales or fifty looks a second overload two slow processors: JS-503, 507 and 802 then turn red
-# for a healthy shop.
+# For each activity that a feature can name: the function that starts it, and its requests per second.
+# Ten sales a second measure downtime to 0.1 s. Reads are more frequent, so that two minutes give the 3,000 requests
+# that a verdict needs. "As usual" is the lower rate before a load spike. During a fault, twenty sales or fifty reads a
+# second overload two slow CPUs, and JS-503, 507 and 802 then fail for a healthy shop.
 DOING: Mapping[str, tuple[Callable[[Shop, float], Customers], float]] = {
     "buying": (buy, 10.0),
     "looking and buying": (trade, 25.0),
@@ -332,16 +346,16 @@ DOING: Mapping[str, tuple[Callable[[Shop, float], Customers], float]] = {
 }
 
 
-def come(system: Shop, doing: str) -> Customers:
-    """Customers of a new shop who do this all the time, whatever the shop does."""
-    begin, rate = DOING[doing]
-    customers = begin(system, system.pace(rate))
-    if begin in (buy, trade, look):
-        customers.specification = replace(customers.specification, max_rate=_HURRY * rate)
+def come(system: Shop, activity: str) -> Customers:
+    """Create a shop, and start continuous traffic for an activity that a feature names, such as "buying"."""
+    start, rate = DOING[activity]
+    customers = start(system, system.pace(rate))
+    if start in (buy, trade, look):
+        customers.specification = replace(customers.specification, max_rate=_MAX_RATE_FACTOR * rate)
     return customers
 
 
 def read_probe(name: str, rate: float, base: str, item: str, headers: Mapping[str, str]) -> HttpProbe:
-    """Reads one item of a shop: ok with 200 and the right item."""
+    """Build a probe that reads one inventory item from the `base` URL, and expects a 200 with that item's id."""
     url = f"{base.rstrip('/')}/api/inventory/items/{item}/"
     return HttpProbe(name, rate, [url], headers, expect_fields={"id": item})

@@ -1,4 +1,4 @@
-"""Do the running instances follow a new leader by themselves? Each is asked for a write of its own.
+"""Checks that every application and worker pod writes to the new primary after a failover, without a restart.
 
 Uses holdfast's internal modules to read the record of a PostgreSQL failover.
 """
@@ -13,8 +13,8 @@ from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast_examples.jewelry_shop.binding.customers import INSTANCES, store_of
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
-_FIRST = "SELECT min(at) AS at FROM {table} WHERE ledger_id = %s AND timeline > %s"
-_JOBS = """
+_FIRST_WRITE_SQL = "SELECT min(at) AS at FROM {table} WHERE ledger_id = %s AND timeline > %s"
+_FIRST_JOBS_SQL = """
 SELECT worker, min(extract(epoch FROM finished_at - %s::timestamptz))::float AS seconds FROM jobs
 WHERE tenant_id = %s AND finished_at >= %s::timestamptz GROUP BY worker
 """
@@ -22,101 +22,119 @@ WHERE tenant_id = %s AND finished_at >= %s::timestamptz GROUP BY worker
 
 @dataclass(frozen=True, slots=True)
 class Follow:
-    """One instance of before: whether it is still the same, and when it first wrote through the new leader."""
+    """When a pod from before the failover first wrote to the new primary, and whether it was restarted."""
 
     name: str
     same_life: bool
-    seconds: float | None  # after the new leader's first confirmed write; None: not at all
-    told: str = ""  # what the instance said instead
+    seconds: float | None  # after the new primary's first confirmed write; None if the pod never wrote
+    told: str = ""  # the reason to report if it never wrote
 
 
 @dataclass(frozen=True, slots=True)
 class Followed:
-    """All instances of before."""
+    """The time that each pod took to write to the new primary."""
 
     follows: Sequence[Follow]
 
     def __str__(self) -> str:
-        return ", ".join(
-            f"{one.name} {'never' if one.seconds is None else f'{one.seconds:.1f} s'}" for one in self.follows
-        )
+        delays = []
+        for pod in self.follows:
+            delay = "never" if pod.seconds is None else f"{pod.seconds:.1f} s"
+            delays.append(f"{pod.name} {delay}")
+        return ", ".join(delays)
 
 
 def failover_of(world: World) -> PostgresFailover:
-    """Return the scenario's failover of the database. Raises Unknown if its fault was another one."""
+    """Return the scenario's database failover. Raise Unknown if the scenario injected another kind of fault."""
     return PostgresFailover.of(world)
 
 
-def read(world: World, story: PostgresFailover) -> Followed:
-    """When each instance of the application sold, and each worker finished a job, through the new leader.
+def read(world: World, failover: PostgresFailover) -> Followed:
+    """Measure how soon each application pod made a sale, and each worker finished a job, on the new primary.
 
-    Raises Unknown when the new leader has confirmed nothing at all: then there is nobody to follow.
+    Raise Unknown if no new primary has confirmed a write.
     """
     system = shop_of(world)
-    later = story.taken_over()
-    if not later:
-        raise Unknown("no member has confirmed a write on a later timeline: there is no new leader to follow")
-    now = {pod.name: pod for part in ("application", "background worker") for pod in system.parts.pods(part)}
-    jobs = _seconds_of_workers(system, story) if system.own.jobs else {}
-    if not system.own.jobs:
+    new_writes = failover.taken_over()
+    if not new_writes:
+        raise Unknown("there is no new primary to switch to: no member has confirmed a write on a later timeline")
+    current_pods = {pod.name: pod for pod in system.parts.pods("application")}
+    current_pods |= {pod.name: pod for pod in system.parts.pods("background worker")}
+    original_pods = {pod.name: pod for pod in failover.instances["application"]}
+    worker_delays: dict[str, float] = {}
+    if system.own.jobs:
+        worker_delays = _measure_worker_delays(system, failover)
+        original_pods |= {pod.name: pod for pod in failover.instances["background worker"]}
+    else:
         world.remarks.append(f"The background workers were not checked: that {system.profile.lacking('own.jobs')}.")
-    follows = []
-    parts = ("application", "background worker") if system.own.jobs else ("application",)
-    before = {pod.name: pod for part in parts for pod in story.instances[part]}
-    for name, pod in before.items():
-        same = name in now and (now[name].uid, now[name].restarts) == (pod.uid, pod.restarts)
-        if name in story.traffic.running_probes.addressed_pods:
-            follows.append(_application(story, name, same, later[0].end, named=system.own.confirmed_by_header))
+
+    results = []
+    for name, pod in original_pods.items():
+        current = current_pods.get(name)
+        unchanged = current is not None and (current.uid, current.restarts) == (pod.uid, pod.restarts)
+        if name in failover.traffic.running_probes.addressed_pods:
+            has_timeline = system.own.confirmed_by_header
+            results.append(
+                _measure_application_pod(failover, name, unchanged, new_writes[0].end, has_timeline=has_timeline)
+            )
         else:
-            follows.append(Follow(name, same, jobs.get(name), "finished no job"))
-    return Followed(follows)
+            results.append(Follow(name, unchanged, worker_delays.get(name), "finished no job"))
+    return Followed(results)
 
 
 def all_follow_within(limit: float) -> ComplaintMatcher[Followed]:
-    """Matches when every instance of before wrote in time and is the same as before."""
+    """Match if every pod wrote to the new primary within `limit` seconds of its first write, without a restart."""
 
-    def complaints(followed: Followed) -> list[str]:
-        if not followed.follows:
-            return ["no instance was there before the fault"]
-        silent = [one for one in followed.follows if one.seconds is None]
-        found = []
-        if silent:
-            names = ", ".join(f"{one.name} ({one.told})" for one in silent)
-            found.append(f"pods confirm no write although the leader does: {names}")
-        found += [
-            f"{one.name} wrote {one.seconds:.1f} s after the new leader"
-            for one in followed.follows
-            if one.seconds is not None and one.seconds > limit
-        ]
-        return found + [f"{one.name} was restarted" for one in followed.follows if not one.same_life]
+    def complaints(results: Followed) -> list[str]:
+        if not results.follows:
+            return ["there were no pods before the fault"]
+        problems = []
+        never_wrote = [f"{pod.name} ({pod.told})" for pod in results.follows if pod.seconds is None]
+        if never_wrote:
+            problems.append(f"pods cannot write, although the new primary accepts writes: {', '.join(never_wrote)}")
+        for pod in results.follows:
+            if pod.seconds is not None and pod.seconds > limit:
+                problems.append(f"{pod.name} first wrote {pod.seconds:.1f} s after the new primary took over")
+        problems += [f"{pod.name} was restarted" for pod in results.follows if not pod.same_life]
+        return problems
 
-    return without_complaints(f"a write by every instance within {limit:g} s, without a restart", complaints)
+    return without_complaints(f"a write by every pod within {limit:g} s, without a restart", complaints)
 
 
-def _application(story: PostgresFailover, name: str, same: bool, first: float, *, named: bool = True) -> Follow:
-    """Where sales do not name their timeline, those count that began after the fault and ended after the takeover."""
-    place, number = (
-        story.traffic.running_probes.addressed_pods.index(name),
-        len(story.traffic.running_probes.addressed_pods),
-    )
-    own = [one for one in story.traffic.attempts(INSTANCES) if one.seq % number == place]
-    own += [one for one in story.traffic.attempts(story.traffic.leading) if one.instance == name]
-    before = story.before.timeline
-    if named:
-        wrote = [one.end for one in own if one.ok and int(one.timeline or "0", 16) > before]
+def _measure_application_pod(
+    failover: PostgresFailover, pod_name: str, not_restarted: bool, takeover_time: float, *, has_timeline: bool = True
+) -> Follow:
+    """Measure how long after the takeover an application pod made its first sale on the new primary.
+
+    `has_timeline` says whether responses name the PostgreSQL timeline that stored the sale. If they do not, a sale
+    counts if it began after the fault and ended after the takeover.
+    """
+    traffic = failover.traffic
+    pod_names = traffic.running_probes.addressed_pods
+    position = pod_names.index(pod_name)
+    sales = [sale for sale in traffic.attempts(INSTANCES) if sale.seq % len(pod_names) == position]
+    sales += [sale for sale in traffic.attempts(traffic.leading) if sale.instance == pod_name]
+    confirmed = [sale for sale in sales if sale.ok]
+    old_timeline = failover.before.timeline
+    if has_timeline:
+        write_times = [sale.end for sale in confirmed if int(sale.timeline or "0", 16) > old_timeline]
     else:
-        wrote = [one.end for one in own if one.ok and one.start >= story.in_effect and one.end >= first]
-    told = next((one.error for one in reversed(own) if not one.ok and one.end >= first), "no answer")
-    return Follow(name, same, max(0.0, min(wrote) - first) if wrote else None, told)
+        write_times = [sale.end for sale in confirmed if sale.start >= failover.in_effect and sale.end >= takeover_time]
+    delay = max(0.0, min(write_times) - takeover_time) if write_times else None
+    errors = [sale.error for sale in sales if not sale.ok and sale.end >= takeover_time]
+    return Follow(pod_name, not_restarted, delay, errors[-1] if errors else "no response")
 
 
-def _seconds_of_workers(system: Shop, story: PostgresFailover) -> dict[str, float]:
-    traffic = story.traffic
+def _measure_worker_delays(system: Shop, failover: PostgresFailover) -> dict[str, float]:
+    """Return, by worker pod, the seconds from the new primary's first write to the next job that the pod finished."""
+    traffic = failover.traffic
     rows = system.truth.ask(
-        _FIRST.format(table=system.database.table), [traffic.ledger, f"{story.before.timeline:08X}"]
+        _FIRST_WRITE_SQL.format(table=system.database.table), [traffic.ledger, f"{failover.before.timeline:08X}"]
     )
     if not rows or rows[0]["at"] is None:
-        raise Unknown("no direct write is stored on a later timeline")
-    first = str(rows[0]["at"])
-    jobs = system.truth.ask(_JOBS, [first, store_of(traffic).shop.tenant_id, first])
+        raise Unknown(
+            "the time of the takeover is unknown: the new primary has stored none of holdfast's direct writes"
+        )
+    first_write = str(rows[0]["at"])
+    jobs = system.truth.ask(_FIRST_JOBS_SQL, [first_write, store_of(traffic).shop.tenant_id, first_write])
     return {str(row["worker"]): float(row["seconds"]) for row in jobs}

@@ -1,4 +1,4 @@
-"""The health pages: what each instance of the application says of itself and of what it works with."""
+"""Checks what the health endpoints of each application pod report about the pod and its dependencies."""
 
 from __future__ import annotations
 
@@ -22,239 +22,283 @@ from holdfast import (
 from holdfast.plugin.checks import TimedResponses
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of, workers_in
 
-_ANSWER_S = 3.0  # seconds for one page, as promised
-_ASKED_S = 5.0  # seconds until a question is given up: a page that is late shall be seen to be late
+_RESPONSE_LIMIT_S = 3.0  # the promised response time
+_TIMEOUT_S = 5.0  # longer than the limit, so that a slow response is reported as slow
 _PAGES = ("/health/", "/health/live/", "/health/startup/", "/health/ready/", "/health/detailed/")
-# By the profile's words: the application's own for what it works with, and ours.
-_CHECKS = {"database": "database", "cache": "cache", "background worker": "celery"}
+# By each dependency's name in the profile: its key in /health/detailed/, and its name in messages.
+_CHECK_KEYS = {"database": "database", "cache": "cache", "background worker": "celery"}
 NAMES = {"database": "database", "cache": "cache", "background worker": "workers"}
-_WELL = ("ok", "healthy")
-# The queue lives in the cache: without it nobody can know whether the workers answer.
-_WITH = {"cache": {"cache", "background worker"}}
+_HEALTHY = ("ok", "healthy")
+# The job queue is in the cache, so the state of the workers is unknown while the cache is down.
+_AFFECTED_BY = {"cache": {"cache", "background worker"}}
 
 
 @dataclass(frozen=True, slots=True)
 class Pages:
-    """All health pages of one instance, asked at one moment."""
+    """The responses of one pod's health endpoints, by path."""
 
     pod: str
     answers: Mapping[str, HttpResponse]
 
     def __str__(self) -> str:
-        return f"{self.pod} {'/'.join(str(answer.status) for answer in self.answers.values())}"
+        return f"{self.pod} {'/'.join(str(response.status) for response in self.answers.values())}"
 
 
 @dataclass(frozen=True, slots=True)
 class HealthPages(TimedResponses):
-    """What all ready instances say, and what is true beside it."""
+    """The health responses of the application's pods, with the facts that they should report."""
 
     late_headline: ClassVar[str] = "A status page is missing or late"
     pages: Sequence[Pages]
-    version: str  # empty: none is configured
-    workers: Sequence[str]  # instances that are ready
-    detailed: bool = True  # the door health_details
+    version: str  # empty if none is configured
+    workers: Sequence[str]  # the names of the ready worker pods
+    detailed: bool = True  # the profile key own.health_details
 
     def __str__(self) -> str:
-        return ", ".join(map(str, self.pages)) or "nobody"
+        return ", ".join(map(str, self.pages)) or "no pods"
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """See Answers: what a page says is another question."""
-        pages = [(one.pod, path, answer) for one in self.pages for path, answer in one.answers.items()]
-        silent = [f"{pod}: {path} {answer.error}" for pod, path, answer in pages if answer.error]
-        slow = [f"{pod}: {path} took {one.seconds:.1f} s" for pod, path, one in pages if one.seconds > limit]
-        return [*silent, *slow] if pages else ["no instance of the application is ready to be asked"]
+        """Return a message for each request that got no response or took over `limit` seconds. Ignore the content."""
+        if not any(pages.answers for pages in self.pages):
+            return ["no pod of the application is ready"]
+        failed = []
+        slow = []
+        for pages in self.pages:
+            for path, response in pages.answers.items():
+                if response.error:
+                    failed.append(f"{pages.pod}: {path} {response.error}")
+                if response.seconds > limit:
+                    slow.append(f"{pages.pod}: {path} took {response.seconds:.1f} s")
+        return failed + slow
 
 
 def ask_all(system: Shop, instances: Sequence[Pod] = ()) -> HealthPages:
-    """Every ready instance (or each of those given) is asked for each of its pages."""
+    """Request every health endpoint of the given pods, or by default of all ready application pods."""
     pods = instances or system.parts.ready_pods("application")
-    with ThreadPoolExecutor(max_workers=max(1, len(pods))) as pool:  # a page with a missing part takes its time
-        pages = list(pool.map(lambda pod: _pages_of(system, pod), pods))
+    with ThreadPoolExecutor(max_workers=max(1, len(pods))) as pool:  # responses are slow while a dependency is down
+        pages = list(pool.map(lambda pod: _fetch_pod_pages(system, pod), pods))
     workers = [pod.name for pod in system.parts.ready_pods("background worker")]
     version = system.configured(system.own.version) if system.own.version else ""
     return HealthPages(pages, version, workers, system.own.health_details)
 
 
 def look_up(world: World) -> HealthPages:
-    """All pages of all instances, now."""
+    """Request every health endpoint of every ready application pod."""
     return ask_all(shop_of(world))
 
 
-def _pages_of(system: Shop, pod: Pod) -> Pages:
-    way = system.instance(pod)
-    return Pages(pod.name, {path: way.send("GET", path, within=_ASKED_S) for path in _PAGES})
+def _fetch_pod_pages(system: Shop, pod: Pod) -> Pages:
+    """Request each health endpoint directly from the pod."""
+    client = system.instance(pod)
+    return Pages(pod.name, {path: client.send("GET", path, within=_TIMEOUT_S) for path in _PAGES})
 
 
-def tells_the_truth(seconds: float = _ANSWER_S, missing: str = "") -> ComplaintMatcher[HealthPages]:
-    """Matches pages with the agreed status and fields that call nothing missing but `missing`, each in time."""
+def tells_the_truth(seconds: float = _RESPONSE_LIMIT_S, missing: str = "") -> ComplaintMatcher[HealthPages]:
+    """Match if every health endpoint responds within `seconds` with the expected status and fields.
+
+    `missing` names the one dependency that must be reported as down. If it is empty, all must be reported as healthy.
+    """
 
     def complaints(health: HealthPages) -> list[str]:
-        found = [] if health.pages else ["no instance of the application is ready to be asked"]
+        problems = [] if health.pages else ["no pod of the application is ready"]
         for pages in health.pages:
-            found += [f"{pages.pod}: {text}" for text in _of_instance(pages, health, seconds, missing)]
-        return found
+            problems += [f"{pages.pod}: {text}" for text in _check_pod(pages, health, seconds, missing)]
+        return problems
 
-    promise = f"the {NAMES[missing]} called missing, and nothing else" if missing else "everything called well"
-    return without_complaints(f"every health page with {promise}, within {seconds:g} s", complaints)
-
-
-def _of_instance(pages: Pages, health: HealthPages, seconds: float, missing: str) -> list[str]:
-    slow = [f"{path} took {answer.seconds:.1f} s" for path, answer in pages.answers.items() if answer.seconds > seconds]
-    own, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
-    if not health.detailed:
-        return [*slow, *_plain_pages(pages, health, missing)]
-    wanted = {"status": "ok", "version": health.version or own.json_field("version"), "pod": pages.pod}
-    found = _page(own, 200, wanted, ["environment"])
-    found += _page(live, 200, {"status": "alive"}) + _page(startup, 200, {"status": "started"})
-    return [*slow, *found, *_ready_page(ready, missing), *_detailed_page(detailed, missing, health.workers)]
+    state = f"only the {NAMES[missing]} as down" if missing else "everything as healthy"
+    return without_complaints(f"every health page reports {state} within {seconds:g} s", complaints)
 
 
-def _plain_pages(pages: Pages, health: HealthPages, missing: str) -> list[str]:
-    """Statuses, and what the detailed page calls well. The start-up page may fail while something is away."""
-    own, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
-    wanted = [(own, 200), (live, 200), (ready, 503 if missing == "database" else 200)]
-    wanted += [(detailed, 503)] if missing else [(detailed, 200), (startup, 200)]
-    found = [
-        f"{one.path} was answered {one.status or one.error} instead of {status}"
-        for one, status in wanted
-        if one.status != status
+def _check_pod(pages: Pages, health: HealthPages, seconds: float, missing: str) -> list[str]:
+    """Return a message for each slow or wrong health response of one pod. `missing` is the dependency that is down."""
+    slow = [
+        f"{path} took {response.seconds:.1f} s"
+        for path, response in pages.answers.items()
+        if response.seconds > seconds
     ]
-    if health.version and own.json_field("version") != health.version:
-        found.append(f"{own.path}: version is {own.json_field('version')!r} instead of {health.version!r}")
-    for part, name in _CHECKS.items():
-        told = detailed.json_field(f"checks.{name}.status")
-        if part == missing and told in (*_WELL, None):
-            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} away and called {format_value(told)}")
-        elif part not in _WITH.get(missing, {missing}) and told not in _WELL:
-            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} called {format_value(told)}")
-    named = workers_in(detailed.json_field("checks.celery") or {})
-    if not missing and sorted(named) != sorted(health.workers):
-        found.append(
-            f"{detailed.path} names the workers {format_value(named)}, ready are {format_value(sorted(health.workers))}"
-        )
-    return found
+    summary, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
+    if not health.detailed:
+        return [*slow, *_check_basic_pages(pages, health, missing)]
+    expected = {"status": "ok", "version": health.version or summary.json_field("version"), "pod": pages.pod}
+    problems = _check_page(summary, 200, expected, ["environment"])
+    problems += _check_page(live, 200, {"status": "alive"}) + _check_page(startup, 200, {"status": "started"})
+    return [
+        *slow,
+        *problems,
+        *_check_ready_page(ready, missing),
+        *_check_detailed_page(detailed, missing, health.workers),
+    ]
 
 
-def _page(answer: HttpResponse, status: int, wanted: Mapping[str, Any], others: Sequence[str] = ()) -> list[str]:
-    """What differs from a status and exactly these fields, beside those whose value is not agreed."""
-    if answer.error or answer.status != status:
-        return [f"{answer.path} was answered {answer.status or answer.error} instead of {status}{_named(answer)}"]
-    body = answer.body if isinstance(answer.body, dict) else {}
-    found = [
-        f"{answer.path}: {name} is {body.get(name)!r} instead of {value!r}"
-        for name, value in wanted.items()
+def _check_basic_pages(pages: Pages, health: HealthPages, missing: str) -> list[str]:
+    """Return the problems with the health responses of a shop that has `own.health_details` off.
+
+    This checks only the HTTP statuses, the version and /health/detailed/. The startup endpoint may fail while a
+    dependency (`missing`) is down.
+    """
+    summary, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
+    expected = [(summary, 200), (live, 200), (ready, 503 if missing == "database" else 200)]
+    expected += [(detailed, 503)] if missing else [(detailed, 200), (startup, 200)]
+    problems = [
+        f"{response.path} returned {response.status or response.error} instead of {status}"
+        for response, status in expected
+        if response.status != status
+    ]
+    if health.version and summary.json_field("version") != health.version:
+        problems.append(f"{summary.path}: version is {summary.json_field('version')!r} instead of {health.version!r}")
+    for dependency, name in _CHECK_KEYS.items():
+        reported = detailed.json_field(f"checks.{name}.status")
+        subject = f"the {NAMES[dependency]} {_verb_for(dependency, 'is', 'are')}"
+        if dependency == missing and reported in (*_HEALTHY, None):
+            problems.append(f"{subject} down, but reported as {format_value(reported)}")
+        elif dependency not in _AFFECTED_BY.get(missing, {missing}) and reported not in _HEALTHY:
+            problems.append(f"{subject} reported as {format_value(reported)}")
+    listed = workers_in(detailed.json_field("checks.celery") or {})
+    if not missing and sorted(listed) != sorted(health.workers):
+        ready_workers = format_value(sorted(health.workers))
+        problems.append(f"{detailed.path} names the workers {format_value(listed)}, but {ready_workers} are ready")
+    return problems
+
+
+def _check_page(
+    response: HttpResponse, status: int, expected: Mapping[str, Any], other_fields: Sequence[str] = ()
+) -> list[str]:
+    """Return a message for each way in which a response differs from this HTTP status and these JSON fields.
+
+    The body must also have the `other_fields`, with any value, and nothing else.
+    """
+    if response.error or response.status != status:
+        actual = response.status or response.error
+        return [f"{response.path} returned {actual} instead of {status}{_describe_failed_checks(response)}"]
+    body = response.body if isinstance(response.body, dict) else {}
+    problems = [
+        f"{response.path}: {name} is {body.get(name)!r} instead of {value!r}"
+        for name, value in expected.items()
         if body.get(name) != value
     ]
-    names = {*wanted, *others}
-    return found + ([] if set(body) == names else [f"{answer.path} has the fields {format_value(sorted(body))}"])
+    if set(body) != {*expected, *other_fields}:
+        problems.append(f"{response.path} has the wrong set of fields: {format_value(sorted(body))}")
+    return problems
 
 
-def _named(answer: HttpResponse) -> str:
-    """What a page calls missing, and why."""
-    told = answer.json_field("checks") or answer.body
-    parts = told.items() if isinstance(told, dict) else []
-    bad = [
-        f"{name} {part.get('status')} ({part.get('message') or part.get('reason')})"
-        for name, part in parts
-        if isinstance(part, dict) and part.get("status") != "ok"
-    ]
-    return f": {', '.join(bad)}" if bad else ""
+def _describe_failed_checks(response: HttpResponse) -> str:
+    """Return a health response's failed checks as a suffix such as ": cache unavailable (timeout)", or "" if none."""
+    checks = response.json_field("checks") or response.body
+    if not isinstance(checks, dict):
+        return ""
+    failed = []
+    for name, check in checks.items():
+        if isinstance(check, dict) and check.get("status") != "ok":
+            reason = check.get("message") or check.get("reason")
+            failed.append(f"{name} {check.get('status')} ({reason})")
+    return f": {', '.join(failed)}" if failed else ""
 
 
-def _ready_page(answer: HttpResponse, missing: str) -> list[str]:
-    """Only the database decides whether an instance is ready; the cache is told of."""
-    away = missing == "database"
-    if away and answer.status == 200:
-        return ["health page said ok while the database was away (readiness)"]
-    status, word = (503, "not_ready") if away else (200, "ready")
-    found = _page(answer, status, {"status": word}, ["database", "cache"])
-    if found:
-        return found
-    database, cache = answer.json_field("database"), answer.json_field("cache")
-    if away:
-        return _unavailable(database, "database", "reason") + _well(cache, "cache")
-    found = _well(database, "database")
+def _check_ready_page(response: HttpResponse, missing: str) -> list[str]:
+    """Return the problems with a readiness response. `missing` is the dependency that is down, if any.
+
+    Only the database decides whether a pod is ready, but the response must also report the state of the cache.
+    """
+    database_down = missing == "database"
+    if database_down and response.status == 200:
+        return ["health page said ok while the database was down (readiness)"]
+    status, status_text = (503, "not_ready") if database_down else (200, "ready")
+    problems = _check_page(response, status, {"status": status_text}, ["database", "cache"])
+    if problems:
+        return problems
+    database, cache = response.json_field("database"), response.json_field("cache")
+    if database_down:
+        return _check_reported_unavailable(database, "database", "reason") + _check_reported_ok(cache, "cache")
+    problems = _check_reported_ok(database, "database")
     if database.get("writable") is not True or not isinstance(database.get("age_ms"), (int, float)):
-        found.append(f"{answer.path} says of the database {database}")
-    return found + (_unavailable(cache, "cache", "reason") if missing == "cache" else _well(cache, "cache"))
+        problems.append(f"{response.path} does not report a writable database with a numeric age_ms: {database}")
+    if missing == "cache":
+        return problems + _check_reported_unavailable(cache, "cache", "reason")
+    return problems + _check_reported_ok(cache, "cache")
 
 
-def _detailed_page(answer: HttpResponse, missing: str, workers: Sequence[str]) -> list[str]:
-    if missing and answer.status == 200:
-        return [f"health page said ok while the {NAMES[missing]} {_be(missing, 'was', 'were')} away"]
-    status, word = (503, "unhealthy") if missing else (200, "healthy")
-    found = _page(answer, status, {"status": word}, ["checks"])
-    checks = answer.json_field("checks")
-    if found or not isinstance(checks, dict) or set(checks) != set(_CHECKS.values()):
-        return found or [f"{answer.path} tells of {checks} only"]
-    for part, name in _CHECKS.items():
-        if part == missing:
-            found += _unavailable(checks[name], NAMES[part], "message")
-        elif part not in _WITH.get(missing, ()):
-            found += _well(checks[name], NAMES[part])
-    named = checks["celery"].get("workers")
-    if not missing and sorted(named or []) != sorted(workers):
-        found.append(
-            f"{answer.path} names the workers {format_value(named)}, ready are {format_value(sorted(workers))}"
-        )
-    return found
+def _check_detailed_page(response: HttpResponse, missing: str, workers: Sequence[str]) -> list[str]:
+    """Return the problems with a /health/detailed/ response.
+
+    It must report the `missing` dependency as down. If none is down, it must list exactly the ready `workers`.
+    """
+    if missing and response.status == 200:
+        return [f"health page said ok while the {NAMES[missing]} {_verb_for(missing, 'was', 'were')} down"]
+    status, status_text = (503, "unhealthy") if missing else (200, "healthy")
+    problems = _check_page(response, status, {"status": status_text}, ["checks"])
+    checks = response.json_field("checks")
+    if problems or not isinstance(checks, dict) or set(checks) != set(_CHECK_KEYS.values()):
+        return problems or [f"{response.path} should have checks for database, cache and celery, but has {checks}"]
+    for dependency, name in _CHECK_KEYS.items():
+        if dependency == missing:
+            problems += _check_reported_unavailable(checks[name], NAMES[dependency], "message")
+        elif dependency not in _AFFECTED_BY.get(missing, ()):
+            problems += _check_reported_ok(checks[name], NAMES[dependency])
+    listed = checks["celery"].get("workers")
+    if not missing and sorted(listed or []) != sorted(workers):
+        ready_workers = format_value(sorted(workers))
+        problems.append(f"{response.path} names the workers {format_value(listed)}, but {ready_workers} are ready")
+    return problems
 
 
-def _be(part: str, one: str, many: str) -> str:
-    return many if part == "background worker" else one
+def _verb_for(dependency: str, singular: str, plural: str) -> str:
+    """Return the verb form that agrees with the dependency's name in messages. Only "the workers" is plural."""
+    return plural if dependency == "background worker" else singular
 
 
-def _well(told: Any, name: str) -> list[str]:
-    status = told.get("status") if isinstance(told, dict) else None
-    return [] if status == "ok" else [f"the {name} is called {format_value(told)}"]
+def _check_reported_ok(check: Any, name: str) -> list[str]:
+    """Return a message unless a dependency's entry in a health response has the status "ok"."""
+    status = check.get("status") if isinstance(check, dict) else None
+    return [] if status == "ok" else [f"the health page reports the {name} as {format_value(check)}"]
 
 
-def _unavailable(told: Any, name: str, why: str) -> list[str]:
-    if not isinstance(told, dict) or told.get("status") != "unavailable":
-        return [f"the {name} is away and is called {format_value(told)}"]
-    return [] if told.get(why) else [f"it is not said why the {name} is away"]
+def _check_reported_unavailable(check: Any, name: str, reason_field: str) -> list[str]:
+    """Return a message unless a dependency's entry in a health response is "unavailable" and gives a reason."""
+    if not isinstance(check, dict) or check.get("status") != "unavailable":
+        return [f"the health page reports the {name} as {format_value(check)} instead of unavailable"]
+    return [] if check.get(reason_field) else [f"the health page gives no reason for the outage of the {name}"]
 
 
-def demand_truth(part: str, world: World, limit: float) -> None:
-    """Raises Broken unless every instance calls exactly this part missing, in time, while it is away.
+def demand_truth(dependency: str, world: World, limit: float) -> None:
+    """Raise Broken unless every application pod reports within `limit` seconds that only this dependency is down.
 
-    All instances are asked, also those that are not ready. Raises Unknown when the part came back meanwhile.
-    A look that is older than 3 s counts as failed, and the page may take 3 s: six are the least that can be promised.
+    This includes pods that are not ready. Raise Unknown if the dependency recovered in the meantime. The limit should
+    be at least 6 s, because the application trusts its last check for 3 s, and the response may take another 3 s.
     """
     system, faults = shop_of(world), ScenarioFaults(world)
     faults.prepare()
     pods = [pod for pod in system.parts.pods("application") if not pod.leaving]
-    matcher = tells_the_truth(missing=part)
+    matcher = tells_the_truth(missing=dependency)
 
-    def look(_: Deadline) -> HealthPages:
+    def poll(_: Deadline) -> HealthPages:
         return ask_all(system, pods)
 
-    reason = f"The health pages do not tell that the {NAMES[part]} {_be(part, 'is', 'are')} away"
-    world.eventually(look, matcher, limit, reason)
+    reason = f"The health pages do not report that the {NAMES[dependency]} {_verb_for(dependency, 'is', 'are')} down"
+    world.eventually(poll, matcher, limit, reason)
     for injection in faults.active():
-        injection.fault.verify_injected(system.cluster, _ASKED_S)  # still away: the truth was told of the fault
+        injection.fault.verify_injected(system.cluster, _TIMEOUT_S)  # the responses only count if the fault still holds
 
 
 def demand_well(world: World, within: float) -> None:
-    """Ends the silence; raises Broken unless every page says that all is well `within` s after that."""
+    """End all faults, and raise Broken unless every health endpoint reports full health within `within` seconds."""
     ScenarioFaults(world).end_all()
-    reason = "The health pages do not tell that everything is back"
+    reason = "The health pages do not report that everything has recovered"
     world.eventually(lambda _: ask_all(shop_of(world)), tells_the_truth(), within, reason)
 
 
-def _demand_all_well(world: World, limit: float) -> None:
-    """Of the pages that were looked up."""
+def _assert_reported_healthy(world: World, limit: float) -> None:
+    """Raise Broken unless the health responses from an earlier step are healthy and took at most `limit` seconds."""
     expect(world.things.get(HealthPages), tells_the_truth(limit), "A status page does not say that everything works")
 
 
-_DEMANDS: Mapping[str, Callable[[World, float], None]] = {
-    "everything works": _demand_all_well,
+_ASSERTIONS: Mapping[str, Callable[[World, float], None]] = {
+    "everything works": _assert_reported_healthy,
     "everything works again": demand_well,
-    **{f"the {part} is missing": partial(demand_truth, part) for part in NAMES},
+    **{f"the {dependency} is missing": partial(demand_truth, dependency) for dependency in NAMES},
 }
-NEWS = tuple(_DEMANDS)  # what the pages may have to say, by the words of the features
+NEWS = tuple(_ASSERTIONS)  # the states that a feature can expect the health pages to report
 
 
-def demand_news(world: World, news: str, limit: float) -> None:
-    """Raises Broken unless every page of every instance says so in time, and nothing else."""
-    _DEMANDS[news](world, limit)
+def demand_news(world: World, state: str, limit: float) -> None:
+    """Raise Broken unless all pods report a state, such as "the cache is missing", within `limit` seconds."""
+    _ASSERTIONS[state](world, limit)

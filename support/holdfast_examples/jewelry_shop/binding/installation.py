@@ -8,7 +8,7 @@ from holdfast_examples.jewelry_shop.binding.shop import Shop
 
 
 class JewelryShop(Shop):
-    """Adds the hooks whose modules themselves use `Shop`, so that imports run one way."""
+    """Extends `Shop` with the hooks whose modules import `Shop`, which avoids an import cycle."""
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""

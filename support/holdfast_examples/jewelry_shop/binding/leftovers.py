@@ -1,4 +1,4 @@
-"""Shops of the suite's own that nobody will remove any more: their run has died, or they are older than a day.
+"""Removes abandoned test shops: those whose run has died, and those that are older than a day.
 
 Uses holdfast's internal modules to find dead runs by their Leases and remove their rows.
 """
@@ -16,53 +16,56 @@ from holdfast.stores.postgres.table import OwnTable
 from holdfast_examples.jewelry_shop.binding import shops
 from holdfast_examples.jewelry_shop.binding.api import Body, Session
 
-_PREFIX = "e2e-"  # no other shop is ever touched, and the shop itself would refuse it
-_OLD = timedelta(days=1)  # as agreed; no run lasts that long
-_NAME = re.compile(r"e2e-(?P<run>.+)-[a-z]+\d*w\d*n\d+-[a-z]{4}")  # see Naming and lifecycle.begin
+_PREFIX = "e2e-"  # no other shop is ever touched, and the application would refuse to delete one
+_MAX_AGE = timedelta(days=1)  # no run lasts that long
+_TEST_SLUG = re.compile(r"e2e-(?P<run>.+)-[a-z]+\d*w\d*n\d+-[a-z]{4}")  # see Naming and lifecycle.begin
 
 
 def remove(
     cluster: Cluster,
     session: Session,
-    rows: OwnTable,
+    probe_table: OwnTable,
     run: str,
     swept: Callable[[float, Set[str]], None] = lambda *_: None,
 ) -> None:
-    """Removes what dead runs left behind, as the platform administrator.
+    """Delete the shops and probe rows that dead runs left behind, using the platform administrator's session.
 
-    What cannot be removed now is no fault of the scenario that is about to begin: it is told, and the next run tries
-    again. `swept` is told of which age, and of which runs, none is left.
+    An error is only attached to the report, because it is not the current scenario's fault. The next run tries again.
+    On success, `swept` is called with the age in seconds above which shops were deleted, and the ids of the dead runs.
     """
     dead, now = dead_runs(cluster, run), cluster.now()
     try:
-        found = [row for row in session.rows(f"/api/platform/shops/?prefix={_PREFIX}") if is_left(row, dead, now)]
-        told = [f"shop {row['slug']}: answered {shops.delete(session, row).status}" for row in found]
-        number = rows.forget_left_overs(dead)
+        abandoned = [row for row in session.rows(f"/api/platform/shops/?prefix={_PREFIX}") if is_left(row, dead, now)]
+        report_lines = [
+            f"shop {row['slug']}: the deletion returned {shops.delete(session, row).status}" for row in abandoned
+        ]
+        row_count = probe_table.forget_left_overs(dead)
     except (Unknown, SqlError, ObserverError, Broken, ApiError) as error:
         attach_text("Left-overs of dead runs could not be removed", str(error))
         return
-    swept(_OLD.total_seconds(), dead)
-    told += [f"{number} rows of probes"] if number else []
-    if told:
-        attach_text("Left-overs of dead runs, removed", "\n".join(told))
+    swept(_MAX_AGE.total_seconds(), dead)
+    if row_count:
+        report_lines.append(f"{row_count} rows that probes had written")
+    if report_lines:
+        attach_text("Left-overs of dead runs, removed", "\n".join(report_lines))
 
 
 def dead_runs(cluster: Cluster, run: str) -> set[str]:
-    """Runs that were to break something, have not ended well, and show no life sign that the janitor still cares for.
+    """Return the ids of the other disruptive runs that never finished and no longer have a Lease.
 
-    Empty where the account may not look; then only the age of a shop decides.
+    The result is empty if the account may not read these. Then only a shop's age decides whether it is removed.
     """
     try:
         unfinished = history.unfinished_runs(cluster) - {run}
-        cared_for = RunLease(cluster, run).leases() if unfinished else set()
+        leases = RunLease(cluster, run).leases() if unfinished else set()
     except ApiError:
         return set()
-    return {name for name in unfinished if f"run-{name}" not in cared_for}
+    return {name for name in unfinished if f"run-{name}" not in leases}
 
 
 def is_left(row: Body, dead: Set[str], now: datetime) -> bool:
-    """Whether a shop is one of the suite's own and nobody else will remove it."""
-    known = _NAME.fullmatch(str(row["slug"]))
-    if not known:  # a team's own tests may use the prefix, too
+    """Return whether holdfast created this shop, and it belongs to one of the `dead` runs or is over a day old."""
+    match = _TEST_SLUG.fullmatch(str(row["slug"]))
+    if not match:  # a team's own tests may use the prefix, too
         return False
-    return known["run"] in dead or now - datetime.fromisoformat(str(row["created_at"])) > _OLD
+    return match["run"] in dead or now - datetime.fromisoformat(str(row["created_at"])) > _MAX_AGE

@@ -1,4 +1,4 @@
-"""A day with everything in it that has to do with passwords and tokens, and how the shop's logs must tell of it."""
+"""Sends every kind of request that carries a password or token, and describes what the logs must then contain."""
 
 from __future__ import annotations
 
@@ -15,17 +15,18 @@ from holdfast_examples.jewelry_shop.binding.background.valuations import Valuati
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-_WORK_S = 15.0  # seconds until a valuation is finished (JS-401)
-_WRONG = "wrong-9f27c1d4-password"  # what somebody types by mistake is a secret, too
-_TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
+_VALUATION_LIMIT_S = 15.0  # from JS-401
+_MISTYPED_CREDENTIAL = "wrong-9f27c1d4-password"  # a mistyped password is a secret, too
+_TRACE_ID = "4bf92f3577b34da6a3ce929d0e0e4736"
 _COOKIE = "tenant_sessionid"
-_REQUEST = ("request_id", "method", "path", "status")
-_OF_REQUESTS = {"application": (*_REQUEST, "route", "duration_ms"), "front": _REQUEST}
+_REQUEST_FIELDS = ("request_id", "method", "path", "status")
+_REQUEST_FIELDS_BY_WORKLOAD = {"application": (*_REQUEST_FIELDS, "route", "duration_ms"), "front": _REQUEST_FIELDS}
 
 
-def _further_fields(part: str, event: str) -> Sequence[str]:
+def _required_extra_fields(workload: str, event: str) -> Sequence[str]:
+    """Return the fields that a workload's log line for this event must have, in addition to the common ones."""
     if event == "request":
-        return _OF_REQUESTS.get(part, ())
+        return _REQUEST_FIELDS_BY_WORKLOAD.get(workload, ())
     return ("job_id", "delivery", "request_id") if event.startswith("job_") else ()
 
 
@@ -35,63 +36,75 @@ FORMAT = LogFormat(
     titles={"application": "Django"},
     fields=("ts", "level", "service", "pod", "version", "event", "msg"),
     levels=frozenset({"DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL"}),
-    further_fields=_further_fields,
-    # nginx writes its own troubles in its own form, on another stream that the cluster mixes in.
+    further_fields=_required_extra_fields,
+    # nginx writes its errors to stderr in its own format, and Kubernetes merges the two streams.
     other_lines={"front": re.compile(r"^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d \[(?:warn|error|crit|alert|notice)\] ")},
 )
 
 
 def live(world: World) -> ExpectedLogs:
-    """People sign in, rightly and wrongly, at the till and in the browser, sell, and hand work to the background."""
+    """Send valid and invalid sign-ins, a token refresh, a background job, a sale and a request with a cookie.
+
+    Return the requests that the logs must mention, and the secrets that they must not contain.
+    """
     system, store = shop_of(world), world.things.get(Store)
-    secrets = {_WRONG: "password"}
-    done = {
-        "a sign-in": _send(system, "/api/auth/login/", _right(store)),
-        "a wrong sign-in": _send(system, "/api/auth/login/", {**_right(store), "password": _WRONG}),
+    secrets = {_MISTYPED_CREDENTIAL: "password"}
+    responses = {
+        "a sign-in": _post_with_trace(system, "/api/auth/login/", _owner_credentials(store)),
+        "a wrong sign-in": _post_with_trace(
+            system, "/api/auth/login/", {**_owner_credentials(store), "password": _MISTYPED_CREDENTIAL}
+        ),
     }
-    expect(done["a sign-in"], answered(200), "The owner cannot sign in")
-    expect(done["a wrong sign-in"], answered(401), "A wrong password was not refused")
-    tokens = done["a sign-in"].body
-    done["a renewed sign-in"] = _send(system, "/api/auth/refresh/", {"refresh": tokens["refresh"]})
-    expect(done["a renewed sign-in"], answered(200), "A sign-in cannot be renewed")
-    # Before the sale: its sum is that of the goods that came into stock.
+    expect(responses["a sign-in"], answered(200), "The owner cannot sign in")
+    expect(responses["a wrong sign-in"], answered(401), "A wrong password was not refused")
+    tokens = responses["a sign-in"].body
+    responses["a renewed sign-in"] = _post_with_trace(system, "/api/auth/refresh/", {"refresh": tokens["refresh"]})
+    expect(responses["a renewed sign-in"], answered(200), "A sign-in cannot be renewed")
+    # This must precede the sale, because the expected total is that of the initial stock.
     valuation = Valuation(store, store.owner.value_stock(), time.monotonic())
     world.things.put(valuation)
-    demand_finished(world, _WORK_S)
-    done["a sale"] = store.sell((store.pieces[0], 1))
-    expect(done["a sale"], answered(201), "A sale was not completed")
-    for told in (tokens, done["a renewed sign-in"].body):
-        secrets |= {told["access"]: "token", told["refresh"]: "token"}
-    # A page opened with a stored sign-in's cookie; the cookie is a secret even when nobody knows it.
+    demand_finished(world, _VALUATION_LIMIT_S)
+    responses["a sale"] = store.sell((store.pieces[0], 1))
+    expect(responses["a sale"], answered(201), "A sale was not completed")
+    for token_pair in (tokens, responses["a renewed sign-in"].body):
+        secrets |= {token_pair["access"]: "token", token_pair["refresh"]: "token"}
+    # A session cookie is a secret even if the shop does not recognise it.
     cookie = f"hf{HttpRequest.new_id(system.run)}"
     page = system.way.send("GET", "/dashboard/", headers={"Cookie": f"{_COOKIE}={cookie}"})
-    done["a page of somebody who is not signed in"] = page
+    responses["a page request with an unknown session cookie"] = page
     secrets |= {cookie: "cookie", store.shop.owner.password: "password", store.shop.employee.password: "password"}
     for session in (store.owner, store.till):
         secrets[str(session.authorization["Authorization"]).removeprefix("Bearer ")] = "token"
-    ids = {what: answer.request_id for what, answer in done.items()}
-    asked, version = requests(ids, valuation.answer.request_id), system.configured(system.own.version or "")
-    return ExpectedLogs(FORMAT, asked, _TRACE, secrets, services(system), version)
+    ids = {description: response.request_id for description, response in responses.items()}
+    logged_requests, version = requests(ids, valuation.answer.request_id), system.configured(system.own.version or "")
+    return ExpectedLogs(FORMAT, logged_requests, _TRACE_ID, secrets, services(system), version)
 
 
-def requests(ids: Mapping[str, str], order: str) -> Mapping[str, LoggedRequest]:
-    """Front and application know every request, and the worker the order for the valuation that it did."""
+def requests(ids: Mapping[str, str], valuation_request_id: str) -> Mapping[str, LoggedRequest]:
+    """Return which workloads must log each request. Both `ids` and the result are keyed by the request's description.
+
+    The proxy and the application must log all of them. A worker must also log the stock valuation job.
+    """
     events = {"background worker": frozenset({"job_started", "job_finished"})}
-    known = {what: LoggedRequest(asked, ("application", "front")) for what, asked in ids.items()}
-    ordered = LoggedRequest(order, ("application", "front", "background worker"), events)
-    return {**known, "an order for a valuation": ordered}
+    expected = {name: LoggedRequest(request_id, ("application", "front")) for name, request_id in ids.items()}
+    valuation = LoggedRequest(valuation_request_id, ("application", "front", "background worker"), events)
+    return {**expected, "an order for a valuation": valuation}
 
 
-def _right(store: Store) -> Mapping[str, str]:
+def _owner_credentials(store: Store) -> Mapping[str, str]:
     return {"username": store.shop.owner.username, "password": store.shop.owner.password}
 
 
-def _send(system: Installation, path: str, body: Any) -> HttpResponse:
-    traced = {"traceparent": f"00-{_TRACE}-00f067aa0ba902b7-01"}
+def _post_with_trace(system: Installation, path: str, body: Any) -> HttpResponse:
+    """Send a POST through the ingress, with a fixed `traceparent` header to look for in the logs."""
+    traced = {"traceparent": f"00-{_TRACE_ID}-00f067aa0ba902b7-01"}
     return system.way.send("POST", path, body, headers=traced)
 
 
 def services(system: Installation) -> Mapping[str, str]:
-    """What the lines of each kind of own service call it: the label that its pods carry."""
-    ready = {part: system.parts.ready_pods(part) for part in FORMAT.own}
-    return {part: pods[0].labels.get("component", "") if pods else "" for part, pods in ready.items()}
+    """Return the `service` field expected in each workload's log lines, which is its pods' `component` label."""
+    names = {}
+    for workload in FORMAT.own:
+        pods = system.parts.ready_pods(workload)
+        names[workload] = pods[0].labels.get("component", "") if pods else ""
+    return names

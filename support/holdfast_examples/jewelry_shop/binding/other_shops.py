@@ -1,4 +1,7 @@
-"""Shops without the platform's API: made by a command in a pod, or named in the profile. Both stay afterwards."""
+"""Provides shops where there is no platform API: a command in a pod creates them, or the profile names them.
+
+Neither kind is deleted after the scenario.
+"""
 
 from __future__ import annotations
 
@@ -15,59 +18,62 @@ from holdfast import Explanation, Installation, Unknown, expect, mask_secrets
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Sender, Session, Visitor
 
-_COMMAND_S = 90.0  # seconds: a large Django project takes long to import under a CPU limit
-_QUOTED = 400  # characters from the end of its error output
+_COMMAND_TIMEOUT_S = 90.0  # a large Django project takes long to import under a CPU limit
+_STDERR_TAIL_CHARS = 400
 
 
-def run_command(system: Installation, command: Sequence[str], opening: Body) -> None:
-    """Runs `own.open_shop`. The passwords go through stdin, since the API server logs a command's arguments.
+def run_command(system: Installation, command: Sequence[str], new_shop: Body) -> None:
+    """Create a shop by running the profile's `own.open_shop` command in an application pod.
 
-    Raises Unknown when it fails: the command is the profile's, and no promise of the shop.
+    The description with the passwords goes through stdin, because the API server logs a command's arguments. Raise
+    Unknown if the command fails, because that is a mistake in the profile and not a broken promise.
     """
     pods = system.parts.ready_pods("application")
     if not pods:
-        raise Unknown("no instance of the application is ready to run the command that opens a shop")
+        raise Unknown("no pod of the application is ready to run the command that opens a shop")
     for person in ("owner", "employee"):
-        mask_secrets(opening[person]["password"])
+        mask_secrets(new_shop[person]["password"])
     pod, container = secrets.choice(pods), system.profile.entry("application").container
-    line = f"{json.dumps(opening)}\n".encode()
-    told = system.cluster.exec(system.namespace, pod.name, command, container=container, stdin=line, within=_COMMAND_S)
-    if told.code:
-        headline = (
-            f"the command that opens a shop ended with {told.code} in {pod.name}: {told.stderr[-_QUOTED:].strip()}"
-        )
+    line = f"{json.dumps(new_shop)}\n".encode()
+    result = system.cluster.exec(
+        system.namespace, pod.name, command, container=container, stdin=line, within=_COMMAND_TIMEOUT_S
+    )
+    if result.code:
+        stderr = result.stderr[-_STDERR_TAIL_CHARS:].strip()
+        headline = f"the command that opens a shop exited with code {result.code} in {pod.name}: {stderr}"
         remedy = "Correct own.open_shop in the profile."
         raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
-def move_in(way: Sender, owner: Person, employee: Person, slug: str, company_name: str) -> tuple[OpenShop, Session]:
-    """The owner's shop with a branch and a till, which are added where it has none; and the owner's session.
+def move_in(client: Sender, owner: Person, employee: Person, slug: str, company_name: str) -> tuple[OpenShop, Session]:
+    """Sign in as a shop's owner, add a branch and a till if they are missing, and return the shop and the session.
 
-    Raises Unknown when the account is refused or has no tenant, Broken when the shop refuses anything else.
+    Raise Unknown if the account is rejected or has no tenant, and Broken if the shop rejects the branch or the till.
     """
-    signed_in = Visitor(way).sign_in(owner.username, owner.password)
+    signed_in = Visitor(client).sign_in(owner.username, owner.password)
     if signed_in.status in (400, 401) or (signed_in.status == 200 and not signed_in.json_field("user.tenant_id")):
-        why = "it has no tenant, or needs a second factor" if signed_in.status == 200 else signed_in.describe_error()
-        headline = f"{owner.username} cannot work as the owner of a shop: {why}"
+        cause = "it has no tenant, or needs a second factor" if signed_in.status == 200 else signed_in.describe_error()
+        headline = f"the account {owner.username} cannot be used as the owner of a shop: {cause}"
         remedy = "Correct own.shops or own.open_shop in the profile."
         raise Unknown(Explanation(headline, remedies=[remedy]))
     expect(signed_in, answered(200), "The owner of a shop cannot sign in")
-    session, last = Session(way, str(signed_in.json_field("access"))), signed_in
+    session, last_response = Session(client, str(signed_in.json_field("access"))), signed_in
     tills = [row for row in session.rows("/api/terminals/") if row["is_active"]]
     if not tills:
         branches = session.rows("/api/branches/")
         if not branches:
-            last = session.add_branch("Main street")
-            expect(last, answered(201), "A shop cannot open its first branch")
-        last = session.add_till(f"till-{secrets.token_hex(4)}", (branches or [last.body])[0]["id"])
-        expect(last, answered(201), "A shop cannot open its first till")
-    till = (tills or [last.body])[0]
+            last_response = session.add_branch("Main street")
+            expect(last_response, answered(201), "A shop cannot open its first branch")
+        branch = branches[0] if branches else last_response.body
+        last_response = session.add_till(f"till-{secrets.token_hex(4)}", branch["id"])
+        expect(last_response, answered(201), "A shop cannot open its first till")
+    till = tills[0] if tills else last_response.body
     ids = (str(signed_in.json_field("user.tenant_id")), slug, company_name, str(till["branch"]), str(till["id"]))
-    return OpenShop(*ids, owner, employee, replace(last, text="")), session  # a sign-in's text holds tokens
+    return OpenShop(*ids, owner, employee, replace(last_response, text="")), session  # a sign-in's text holds tokens
 
 
 def take_turn(namespace: str) -> Callable[[], None]:
-    """Waits until no other scenario on this machine uses the existing shops; the result ends the turn."""
+    """Wait for a file lock that gives this scenario sole use of the existing shops. Return its release function."""
     name = f"holdfast-shops-{hashlib.sha256(namespace.encode()).hexdigest()[:12]}"
     file = Path(tempfile.gettempdir(), name).open("a")  # noqa: SIM115 (the lock lasts as long as the file is open)
     fcntl.flock(file, fcntl.LOCK_EX)

@@ -1,4 +1,4 @@
-"""The parameter types of the shop's steps that are no closed lists of words."""
+"""The parameter types of the shop's steps that are parsed by pattern, and not chosen from a list of words."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ from holdfast_examples.jewelry_shop.binding.sales import prices
 
 
 @parse.with_pattern(r"[A-Z][A-Za-z ]{1,40}")  # type: ignore[untyped-decorator]
-def _company(text: str) -> str:
-    """A name of your choice, such as Goldregen."""
+def _parse_company(text: str) -> str:
+    """A company name of your choice, such as Goldregen."""
     return text
 
 
 @parse.with_pattern(prices.GOODS)  # type: ignore[untyped-decorator]
-def _goods(text: str) -> tuple[prices.Line, ...]:
-    """Such as 2 x 120.00 less 5.55, 1 x 75.10."""
+def _parse_goods(text: str) -> tuple[prices.Line, ...]:
+    """Quantities and prices with optional discounts, such as 2 x 120.00 less 5.55, 1 x 75.10."""
     return prices.read_goods(text)
 
 
 @parse.with_pattern(prices.REDUCTION)  # type: ignore[untyped-decorator]
-def _reduction(text: str) -> prices.Reduction:
-    """Such as no, 12.5 % or 8.53."""
+def _parse_discount(text: str) -> prices.Reduction:
+    """A discount on the whole sale, such as no, 12.5 % or 8.53."""
     return prices.read_reduction(text)
 
 
-TYPES = {**parameters.TYPES, "Company": _company, "Goods": _goods, "Reduction": _reduction}
+TYPES = {**parameters.TYPES, "Company": _parse_company, "Goods": _parse_goods, "Reduction": _parse_discount}

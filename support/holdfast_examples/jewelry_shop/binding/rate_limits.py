@@ -1,4 +1,4 @@
-"""Clients that wait out the shop's rate limits, so that a refusal by one of them is never judged.
+"""HTTP clients that wait out the shop's rate limits, so that a rate-limited request never counts as a failure.
 
 Uses holdfast's internal modules to derive from its HTTP clients.
 """
@@ -17,53 +17,60 @@ from holdfast_examples.common.binding.waiting import REAL_CLOCK, Clock
 from holdfast_examples.jewelry_shop.binding.reasons import SIGN_IN
 
 TOO_MANY = 429
-_PATIENCE_S = 65.0  # sign-ins are counted by the minute
-_PAUSE_S, _SIGN_IN_PAUSE_S = 1.0, 13.0  # five sign-ins a minute, and refused ones count, too
+_MAX_WAIT_S = 65.0  # sign-ins are counted by the minute
+_PAUSE_S, _SIGN_IN_PAUSE_S = 1.0, 13.0  # the limit is five sign-ins a minute, including rejected ones
 
 
-def is_limited(answer: HttpResponse) -> bool:
-    """Django's middleware answers 429, its limit on sign-ins 403, and nginx's limit_req 503 with a page of HTML."""
-    by_nginx = answer.status == 503 and answer.path.startswith("/api/") and "<html" in answer.text.lower()
-    return answer.status == TOO_MANY or by_nginx or (answer.status, answer.path) == (403, SIGN_IN)
+def is_limited(response: HttpResponse) -> bool:
+    """Return whether a rate limit rejected the request.
+
+    Django's middleware responds with 429, its sign-in limit with 403, and nginx's limit_req with a 503 in HTML.
+    """
+    by_nginx = response.status == 503 and response.path.startswith("/api/") and "<html" in response.text.lower()
+    return response.status == TOO_MANY or by_nginx or (response.status, response.path) == (403, SIGN_IN)
 
 
 @dataclass(slots=True)
 class Patience:
-    """Repeats what a rate limit has refused."""
+    """Retries requests that a rate limit has rejected."""
 
     clock: Clock = REAL_CLOCK
-    waited: float = 0.0  # seconds in all, which are not the shop's slowness
+    waited: float = 0.0  # total seconds, which measured durations must exclude
 
     def ask(self, send: Callable[[], HttpResponse]) -> HttpResponse:
-        """The first answer that is no rate limit's. Raises Skipped when the limit lasts longer than a minute."""
+        """Call `send` until its response is not rate-limited, and return that response.
+
+        Raise Skipped if the limit is hourly, or lasts longer than about a minute.
+        """
         waited = 0.0
-        while is_limited(answer := send()):
-            pause = _SIGN_IN_PAUSE_S if answer.path == SIGN_IN else _PAUSE_S
-            if waited + pause > _PATIENCE_S or str(answer.json_field("rate_limit")).endswith("/h"):
+        while is_limited(response := send()):
+            pause = _SIGN_IN_PAUSE_S if response.path == SIGN_IN else _PAUSE_S
+            if waited + pause > _MAX_WAIT_S or str(response.json_field("rate_limit")).endswith("/h"):
                 raise Skipped(
-                    f"a rate limit of the shop keeps answering {answer.method} {answer.path} with {answer.status}: "
-                    "raise it for the tests (profile key own.unlimited_requests)"
+                    f"the shop's rate limit rejects {response.method} {response.path} with {response.status}: "
+                    "raise the limit for the tests (profile key own.unlimited_requests)"
                 )
             self.clock.sleep(pause)
             waited += pause
             self.waited += pause
-        return answer
+        return response
 
 
 class Entrance(IngressClient):
-    """The Ingress."""
+    """An HTTP client for the ingress that can retry rate-limited requests."""
 
     patience: Patience | None = None
 
     def send(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
     ) -> HttpResponse:
-        once = partial(super().send, method, path, body, headers, within)
-        return self.patience.ask(once) if self.patience else once()
+        """Send a request through the ingress, waiting out rate limits if retries are enabled."""
+        send_once = partial(super().send, method, path, body, headers, within)
+        return self.patience.ask(send_once) if self.patience else send_once()
 
 
 class AtInstance(PodClient):
-    """One pod, asked with the headers that the front would add."""
+    """An HTTP client for one pod that adds the proxy's headers, and can retry rate-limited requests."""
 
     patience: Patience | None = None
     forwarded: Mapping[str, str] = {}
@@ -71,5 +78,6 @@ class AtInstance(PodClient):
     def send(
         self, method: str, path: str, body: Any = None, headers: Any = None, within: float = ANSWER_S
     ) -> HttpResponse:
-        once = partial(super().send, method, path, body, {**self.forwarded, **(headers or {})}, within)
-        return self.patience.ask(once) if self.patience else once()
+        """Send a request directly to the pod, waiting out rate limits if retries are enabled."""
+        send_once = partial(super().send, method, path, body, {**self.forwarded, **(headers or {})}, within)
+        return self.patience.ask(send_once) if self.patience else send_once()

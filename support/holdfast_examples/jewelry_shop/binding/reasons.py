@@ -1,4 +1,4 @@
-"""How the shop refuses what it must not do, by the reasons that the features name."""
+"""The status and body with which the shop must reject a request, for each reason that a feature can name."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ SALE, SIGN_IN = "/api/pos/sales/create/", "/api/auth/login/"
 _ALL = (
     RejectionReason("it contains a mistake", 400),
     RejectionReason("the short name is taken", 409, {"error": "slug_taken"}),
-    # In a sale the ring's number is a part of what was sent, and so a mistake in it.
+    # A sale has the item's id in its body, so an unknown id is a validation error there.
     RejectionReason("the shop has no such ring", 404, status_by_path={SALE: 400}),
     RejectionReason("the name or password is wrong", 401),
     RejectionReason("the name or password is missing", 400),

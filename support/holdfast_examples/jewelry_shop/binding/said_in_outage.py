@@ -1,4 +1,4 @@
-"""What every instance of the application says of itself while its database is away."""
+"""Checks the readiness and liveness responses of every application pod while the database is down."""
 
 from __future__ import annotations
 
@@ -12,85 +12,105 @@ from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, ask_h
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 
 _OK, _UNAVAILABLE = 200, 503
-_NAMES_DATABASE = re.compile(r'"database"\s*:\s*\{[^}]*"unavailable"')
+_DATABASE_UNAVAILABLE = re.compile(r'"database"\s*:\s*\{[^}]*"unavailable"')
 
 
 def ask_every_instance(world: World) -> None:
-    """Beside the customers, every instance of the application is asked how it is, and somebody buys there."""
+    """Add probes to the traffic that poll the health of every ready application pod, and make sales at each."""
     system, traffic = shop_of(world), world.traffic
     pods = system.parts.ready_pods("application")
     if not pods:
-        raise Unknown("no instance of the application is ready to be asked")
+        raise Unknown("no pod of the application is ready")
     buy_at_instances(system, traffic, pods)
     ask_how_it_is(system, traffic, pods)
 
 
 @dataclass(frozen=True, slots=True)
 class Said:
-    """What one instance said of itself, and when."""
+    """One response of a pod's readiness or liveness endpoint."""
 
     instance: str
     page: str
-    after: float  # seconds from the moment at which the database was away
+    after: float  # seconds after the database went down
     status: int
     text: str
 
 
 @dataclass(frozen=True, slots=True)
 class HealthInOutage:
-    """All answers of all instances while the database was away."""
+    """The health responses of all pods while the database was down."""
 
     instances: Sequence[str]
     said: Sequence[Said]
 
     def __str__(self) -> str:
-        return f"{len(self.said)} answers of {len(self.instances)} instances"
+        return f"{len(self.said)} responses from {len(self.instances)} pods"
 
 
 def health(world: World) -> HealthInOutage:
-    """Waits for the end of the freeze and gathers what was said during it. Raises Unknown when it was bad before."""
-    story = Incident.of(world)
-    story.stop_all(story.end())  # a later step may count the customers from then on
-    asked = story.traffic.attempts(READY, ALIVE)
-    earlier = [one for one in asked if one.end < story.fault]
-    if not earlier or any(one.status != _OK for one in earlier):
-        raise Unknown("not every instance called itself ready and alive before the fault")
-    thawed = story.fault + story.injection.fault.seconds  # the first of them at the earliest
-    during = [one for one in asked if one.start >= story.in_effect and one.end <= thawed]
-    return HealthInOutage(story.traffic.running_probes.addressed_pods, [_said(story, one) for one in during])
+    """Wait until the database freeze ends, and return the pods' health responses from that period.
+
+    Raise Unknown unless all pods were healthy before the fault.
+    """
+    incident = Incident.of(world)
+    incident.stop_all(incident.end())  # a later step may evaluate the traffic from then on
+    attempts = incident.traffic.attempts(READY, ALIVE)
+    earlier = [attempt for attempt in attempts if attempt.end < incident.fault]
+    if not earlier or any(attempt.status != _OK for attempt in earlier):
+        raise Unknown("not every pod passed its readiness and liveness checks before the fault")
+    thawed = incident.fault + incident.injection.fault.seconds  # the earliest time that a member can resume
+    during = [attempt for attempt in attempts if attempt.start >= incident.in_effect and attempt.end <= thawed]
+    return HealthInOutage(
+        incident.traffic.running_probes.addressed_pods, [_to_health_response(incident, attempt) for attempt in during]
+    )
 
 
-def _said(story: Incident, one: Attempt) -> Said:
-    names = story.traffic.running_probes.addressed_pods
-    return Said(names[one.seq % len(names)], one.probe, one.start - story.in_effect, one.status, one.error)
+def _to_health_response(incident: Incident, attempt: Attempt) -> Said:
+    """Convert a health probe's attempt into a record of the pod, the time since the fault, and the response."""
+    names = incident.traffic.running_probes.addressed_pods
+    return Said(
+        names[attempt.seq % len(names)],
+        attempt.probe,
+        attempt.start - incident.in_effect,
+        attempt.status,
+        attempt.error,
+    )
 
 
 def tells_that_database_is_away(within: float) -> ComplaintMatcher[HealthInOutage]:
-    """Matches when every instance said 503 and named the database after `within` s, and was alive all the time."""
+    """Match if every pod's readiness endpoint returns 503 and blames the database within `within` seconds.
 
-    def complaints(seen: HealthInOutage) -> list[str]:
-        ready = [one for one in seen.said if one.page == READY and one.after >= within]
-        alive = [one for one in seen.said if one.page == ALIVE]
-        for name in seen.instances:
-            if not any(one.instance == name for one in ready) or not any(one.instance == name for one in alive):
-                raise Unknown(f"{name} was not asked how it is while the database was away")
-        lied = [one for one in ready if one.status == _OK]
-        vague = [one for one in ready if one.status != _OK and not _names_database(one)]
-        dead = [one for one in alive if one.status != _OK]
-        found = _shown("health page said ok while the database was away", lied)
-        found += _shown("an instance that was not ready did not name the database", vague)
-        return found + _shown("an instance did not say that it is alive", dead)
+    It must do so for the rest of the outage, while the liveness endpoint keeps returning 200.
+    """
+
+    def complaints(outage: HealthInOutage) -> list[str]:
+        ready = [response for response in outage.said if response.page == READY and response.after >= within]
+        alive = [response for response in outage.said if response.page == ALIVE]
+        polled_pods = {response.instance for response in ready} & {response.instance for response in alive}
+        for name in outage.instances:
+            if name not in polled_pods:
+                raise Unknown(f"the health of {name} was not polled while the database was down")
+        falsely_ready = [response for response in ready if response.status == _OK]
+        unexplained = [response for response in ready if response.status != _OK and not _blames_database(response)]
+        not_alive = [response for response in alive if response.status != _OK]
+        return [
+            *_summarize("health page said ok while the database was down", falsely_ready),
+            *_summarize("a pod that was not ready did not name the database as the cause", unexplained),
+            *_summarize("a pod failed its liveness check", not_alive),
+        ]
 
     return without_complaints(f"not ready because of the database after {within:g} s, and always alive", complaints)
 
 
-def _names_database(one: Said) -> bool:
-    return one.status == _UNAVAILABLE and _NAMES_DATABASE.search(one.text) is not None
+def _blames_database(response: Said) -> bool:
+    """Return whether the response is a 503 that reports the database as unavailable."""
+    return response.status == _UNAVAILABLE and _DATABASE_UNAVAILABLE.search(response.text) is not None
 
 
-def _shown(what: str, wrong: Sequence[Said]) -> list[str]:
-    if not wrong:
+def _summarize(problem: str, responses: Sequence[Said]) -> list[str]:
+    """Return one message with the problem, the number of such responses and the first of them, or [] if none."""
+    if not responses:
         return []
-    first = wrong[0]
-    answer = f"{first.status or 'no answer'} {first.text}".strip()
-    return [f"{what}: {len(wrong)} times, first {first.instance} {first.after:.1f} s after ({answer})"]
+    first = responses[0]
+    detail = f"{first.status or 'no response'} {first.text}".strip()
+    return [f"{problem}: {len(responses)} times, first at {first.instance} after {first.after:.1f} s ({detail})"]

@@ -1,4 +1,4 @@
-"""What people have left in the shop and expect to find again, whatever has happened to the cache meanwhile."""
+"""Checks that a user's web session and parked basket survive a fault in the cache."""
 
 from __future__ import annotations
 
@@ -12,21 +12,23 @@ from holdfast_examples.jewelry_shop.binding.sign_in import kept_session, web_ses
 from holdfast_examples.jewelry_shop.binding.sign_in.kept_session import BASKET, SIGN_IN
 
 
-def _sign_in(world: World) -> Comparison:
+def _check_web_session(world: World) -> Comparison:
+    """Check that the web session from an earlier step has survived the fault."""
     if world.things.find(web_session.SignedIn) is None:
-        return _left(world, SIGN_IN)
+        return _check_through_api(world, SIGN_IN)
     return Comparison(SIGN_IN, web_session.keeps_the_stored_sign_in().complaints(web_session.visits(world)))
 
 
-def _basket(world: World) -> Comparison:
+def _check_basket(world: World) -> Comparison:
+    """Check that the basket from an earlier step has survived the fault."""
     problems = baskets.problems_after_server_losses(world)
-    return _left(world, BASKET) if problems is None else Comparison(BASKET, problems)
+    return _check_through_api(world, BASKET) if problems is None else Comparison(BASKET, problems)
 
 
-def _left(world: World, what: str) -> Comparison:
-    """As its owner finds it. Raises Unknown when nobody has left it."""
-    found = kept_session.look(shop_of(world), world.things.get(kept_session.Keepsakes))
-    return Comparison(what, found.why_not(what))
+def _check_through_api(world: World, kind: str) -> Comparison:
+    """Check that the shop still returns the saved session or basket (`kind`). Raise Unknown if none was saved."""
+    losses = kept_session.look(shop_of(world), world.things.get(kept_session.Keepsakes))
+    return Comparison(kind, losses.why_not(kind))
 
 
-OWN: Mapping[str, Callable[[World], Comparison]] = {SIGN_IN: _sign_in, BASKET: _basket}
+OWN: Mapping[str, Callable[[World], Comparison]] = {SIGN_IN: _check_web_session, BASKET: _check_basket}

@@ -1,4 +1,4 @@
-"""One scenario's view of the jewelry shop: every domain object, made when it is first needed."""
+"""The jewelry shop installation as one scenario uses it, with clients that are created on first use."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 from holdfast import HttpResponse, Installation, Pod, Skipped, Unknown, World, expect
 from holdfast.plugin.postgres import Clients
-from holdfast.plugin.system import Account as Kept
+from holdfast.plugin.system import Account
 from holdfast.plugin.traffic import Leftover
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 from holdfast_examples.common.binding.telemetry import ReportsVersions
@@ -27,15 +27,17 @@ from holdfast_examples.jewelry_shop.binding.stored_rows import Truth
 
 Told = TypeVar("Told")
 
-_KEY_LENGTH = 50  # characters, as the application's own check wants it
-_PERIODS = "SELECT coalesce(max(period_start)::text, '') AS latest FROM gold_prices"
-_ASKED_FRONT = 6  # questions through the entrance: with two fronts each is asked, all but once in thirty times
-_SERVED_S = 12.0  # as for every call of a session
-_ASKED_EACH = 4  # an instance has several processes, each with connections of its own
+_MIN_KEY_LENGTH = 50  # in characters, as the application's own check requires
+_LATEST_PERIOD_SQL = "SELECT coalesce(max(period_start)::text, '') AS latest FROM gold_prices"
+_INGRESS_REQUESTS = 6  # these reach both of two proxy pods in about 29 of 30 cases
+_TIMEOUT_S = 12.0  # the same as for a session's requests
+_REQUESTS_PER_POD = 4  # a pod has several processes, each with its own database connections
 
 
 class Shop(OnPostgresAndRedis, ReportsVersions):
-    """The system under test as one scenario uses it. What it opens is removed through `clean_up`."""
+    """The multi-tenant application under test, for one scenario. The shops that it creates are cleaned up
+    afterwards.
+    """
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     always = "JS-1152"
@@ -45,77 +47,84 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
         self._once, self._naming = world.suite.once, Naming(world.suite.run, world.scenario)
         self.stores: list[Store] = []
         self.patience = Patience()
-        self.word = unique("RING")  # in the goods of all shops of this scenario, and in no others
+        self.word = unique("RING")  # a search term that matches only the items of this scenario's shops
 
     @cached_property
     def own(self) -> Own:
-        """What the profile says of the shop alone."""
+        """The profile's `own` section, with the settings that are specific to the jewelry shop."""
         return Own.model_validate(self.profile.own)
 
     @property
-    def reader(self) -> Kept | None:
-        """The account that reads the shop's tables, too."""
+    def reader(self) -> Account | None:
+        """The database account that can read all shops' tables, or None to use the database's default account."""
         return self.own.reader
 
     @property
     def effects(self) -> Mapping[str, str]:
-        """What customers notice when a secret is not there."""
+        """What customers notice if a credential is missing, by "<secret>/<key>"."""
         return {self.own.signing_key: "sign-ins are valid on one instance only"}
 
     @property
     def secret_lengths(self) -> Mapping[str, int]:
-        """Whoever guesses the key that signs the sign-ins can sign in as anybody."""
-        return {self.own.signing_key: _KEY_LENGTH}
+        """Minimum lengths by "<secret>/<key>". Anyone who guesses the token signing key can sign in as any user."""
+        return {self.own.signing_key: _MIN_KEY_LENGTH}
 
     @property
     def names_instances(self) -> bool:
-        """Whether an answer names the instance that gave it."""
+        """Whether each response has a header that names the pod that served it."""
         return self.own.served_by_header
 
     @cached_property
     def way(self) -> Entrance:
-        """The Ingress; where the profile tells of rate limits, they are waited out."""
-        way = self._entrance()
-        way.patience = None if self.own.unlimited_requests else self.patience
-        return way
+        """The HTTP client for the ingress. It waits out rate limits if the profile says that there are any."""
+        client = self._new_ingress_client()
+        client.patience = None if self.own.unlimited_requests else self.patience
+        return client
 
     def instance(self, pod: Pod, part: str = "") -> AtInstance:
-        """See Installation, and `way`."""
+        """Return an HTTP client for one pod of the workload `part`, by default the application.
+
+        The client waits out rate limits if the profile says that there are any.
+        """
         port = self.profile.entry(part or self.application).port
-        way = AtInstance(self.observer, pod, port, self.profile.site.host, self.run)
-        way.forwarded, way.patience = self.forwarded, None if self.own.unlimited_requests else self.patience
-        return way
+        client = AtInstance(self.observer, pod, port, self.profile.site.host, self.run)
+        client.forwarded = self.forwarded
+        client.patience = None if self.own.unlimited_requests else self.patience
+        return client
 
     @property
     def forwarded(self) -> Mapping[str, str]:
-        """The header without which an instance behind HTTPS answers with a redirect."""
+        """The headers that a direct request to a pod needs in order not to be redirected to HTTPS."""
         return {"X-Forwarded-Proto": "https"} if self.profile.site.scheme == "https" else {}
 
-    def _entrance(self) -> Entrance:
+    def _new_ingress_client(self) -> Entrance:
+        """Create an HTTP client for the ingress, which is closed when the scenario ends."""
         site = self.profile.site
-        way = Entrance(site.scheme, self.entrance_addresses[0], site.host, self.run)
-        self._opened.append(way)
-        return way
+        client = Entrance(site.scheme, self.entrance_addresses[0], site.host, self.run)
+        self._opened.append(client)
+        return client
 
     @cached_property
-    def _impatient(self) -> Entrance:
-        return self._entrance()
+    def _ingress_without_retries(self) -> Entrance:
+        """An HTTP client for the ingress that does not wait out rate limits."""
+        return self._new_ingress_client()
 
     def clients(self) -> Clients:
-        """The application's settings."""
-        told = self.cluster.get("configmaps", self.own.settings, self.namespace).get("data", {})
+        """Read the application's database timeouts and start delay from its ConfigMap."""
+        settings = self.cluster.get("configmaps", self.own.settings, self.namespace).get("data", {})
         keys = {"deadline": "DB_DEADLINE_S", "pool_wait": "DB_POOL_WAIT_S", "start_delay": "SHOP_START_DELAY_S"}
-        return Clients(**{name: float(told[key]) for name, key in keys.items() if key in told})
+        return Clients(**{name: float(settings[key]) for name, key in keys.items() if key in settings})
 
     def deployed_version(self) -> str | None:
         """Read the version from the ConfigMap that the profile names."""
         return self.configured(self.own.version) if self.own.version else None
 
     def unserved(self) -> list[str]:
-        """Readiness is what an instance says of itself; an answer out of the database is what its customers get.
+        """Send requests that need the database to the ingress and to each pod, and return a message for each failure.
 
-        Asked by the owner of the scenario's last shop, or by the platform administrator when there is none. Without
-        both, the readiness page is asked. A rate limit is not waited for, and its 429 says nothing.
+        A pod can report that it is ready and still fail its customers. The requests are sent as the owner of the
+        scenario's latest shop, or else as the platform administrator. Without either, they go to the readiness
+        endpoint. If the shop has a rate limit, a 429 is neither retried nor counted as a failure.
         """
         try:
             open_stores = [store for store in self.stores if store.shop in self.shops.opened]
@@ -125,169 +134,196 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
                 path, headers = "/api/branches/", open_stores[-1].owner.authorization
             elif self.own.platform_api:
                 path, headers = "/api/platform/shops/?prefix=e2e-none", self.shops.administrator().authorization
-        except (AssertionError, Skipped) as refused:
-            return [str(refused).replace("\n", " ")]
-        fine = (200,) if self.own.unlimited_requests else (200, TOO_MANY)
-        asked = _ASKED_FRONT if self.own.unlimited_requests else 1  # the customers need the front's allowance
-        answers = [("the entrance", self._impatient.send("GET", path, None, headers)) for _ in range(asked)]
-        for pod in self.parts.ready_pods("application") * _ASKED_EACH:
-            way = self.instance(pod)
-            way.patience = None
-            answers.append((pod.name, way.send("GET", path, None, headers, _SERVED_S)))
+        except (AssertionError, Skipped) as error:
+            return [str(error).replace("\n", " ")]
+        accepted_statuses = (200,) if self.own.unlimited_requests else (200, TOO_MANY)
+        request_count = _INGRESS_REQUESTS if self.own.unlimited_requests else 1  # leave the rate limit to the probes
+        responses = [
+            ("the ingress", self._ingress_without_retries.send("GET", path, None, headers))
+            for _ in range(request_count)
+        ]
+        for pod in self.parts.ready_pods("application") * _REQUESTS_PER_POD:
+            client = self.instance(pod)
+            client.patience = None
+            responses.append((pod.name, client.send("GET", path, None, headers, _TIMEOUT_S)))
         return [
-            f"{who} does not serve: {answer.describe_error()}" for who, answer in answers if answer.status not in fine
+            f"{target} does not serve requests: {response.describe_error()}"
+            for target, response in responses
+            if response.status not in accepted_statuses
         ]
 
     def refused_write(self) -> str:
-        """A new shop is opened; without the platform's API, a category is added to one."""
+        """Try a write through the API. Return the error, or an empty string if it succeeds.
+
+        The write creates a shop, or a category if there is no platform API.
+        """
         if not self.own.platform_api:
             store = self.stores[-1] if self.stores else self.open_store("Diagnosis")
-            answer = store.owner.add_category(unique("Diagnosis"), store.shop.tenant_id)
-            return "" if answer.status == 201 else answer.describe_error()
-        answer, _ = self.shops.request("Diagnosis")
-        return "" if answer.status == 201 else answer.describe_error()
+            response = store.owner.add_category(unique("Diagnosis"), store.shop.tenant_id)
+            return "" if response.status == 201 else response.describe_error()
+        response, _ = self.shops.request("Diagnosis")
+        return "" if response.status == 201 else response.describe_error()
 
     def damage(self) -> Sequence[str]:
-        """Of the shop's tables and their indexes, as the database itself checks them."""
+        """Return the corruption that amcheck finds in the shop's tables and indexes, if the profile enables it."""
         return soundness(self) if self.own.amcheck else ()
 
     def latest_work(self) -> str:
-        """The last period for which the scheduler had the price of gold recorded."""
-        return str(self.truth.ask(_PERIODS)[0]["latest"]) if self.own.gold_price else ""
+        """Return the timestamp of the latest scheduled gold price update, or an empty string if there is none."""
+        return str(self.truth.ask(_LATEST_PERIOD_SQL)[0]["latest"]) if self.own.gold_price else ""
 
     def is_idle(self, name: str, pod: Pod, since: str) -> str:
-        """A worker works when the health page counts it, the scheduler when another period has come."""
+        """Return why a new pod of the workload `name` does no work yet, or an empty string if it does.
+
+        A worker must be listed by the health page. The scheduler must have triggered a gold price update after `since`.
+        """
         if name == "background worker":
             checks = self.way.send("GET", "/health/detailed/").json_field("checks") or {}
-            return "" if pod.name in workers_in(checks.get("celery", {})) else "is not among the workers"
+            return (
+                ""
+                if pod.name in workers_in(checks.get("celery", {}))
+                else "is not among the workers that the health page lists"
+            )
         if name == "scheduler" and self.own.gold_price:
-            return "" if self.latest_work() > since else "has sent nothing yet"
+            return "" if self.latest_work() > since else "has not scheduled a job yet"
         return super().is_idle(name, pod, since)
 
     def administrator(self) -> Person:
-        """The platform administrator. Raises Skipped when the profile names none."""
+        """Return the platform administrator's credentials. Raise Skipped if the profile names none."""
         if self.own.platform_admin is None:
             raise Skipped(self.profile.lacking("own.platform_admin"))
-        return self._person(self.own.platform_admin, "PLATFORM_ADMIN")
+        return self._load_credentials(self.own.platform_admin, "PLATFORM_ADMIN")
 
-    def _person(self, account: Kept, role: str) -> Person:
+    def _load_credentials(self, account: Account, role: str) -> Person:
+        """Return the user for an account in the profile, with the password from its Secret."""
         return Person(account.user, self.secret(account.secret), role)
 
     @cached_property
     def shops(self) -> Shops:
-        """Shops of this scenario's own."""
-        shops = Shops(self.way, self.administrator, self._naming, self._remove_later)
-        shops.before_removal = self._check_books
+        """The manager that creates and removes this scenario's shops."""
+        shops = Shops(self.way, self.administrator, self._naming, self._register_removal)
+        shops.before_removal = self._assert_books_add_up
         shops.signed_in = self._remove_left_overs
         return shops
 
     @cached_property
     def truth(self) -> Truth:
-        """What is stored, read from the leader."""
+        """A reader for the shops' rows on the database primary."""
         return Truth(self.sql, self.database.leader_address, {*self.own.absent_tables, *self.own.audit_tables})
 
     def open_store(self, company_name: str) -> Store:
-        """A shop for this scenario, its people signed in. Raises Broken with the cause when the shop refuses."""
+        """Create a shop or claim an existing one, and sign its users in. Raise Broken if a request is rejected."""
         if self.own.platform_api:
             shop = self.shops.open(company_name)
             owner = self.shops.session(shop.owner)
+        elif self.own.shops:
+            shop, owner = self._claim_existing_shop(company_name)
         else:
-            shop, owner = self._existing(company_name) if self.own.shops else self._by_command(company_name)
+            shop, owner = self._create_by_command(company_name)
         till = owner if shop.employee == shop.owner else self.shops.session(shop.employee)
         self.stores.append(Store(shop, owner, till))
         return self.stores[-1]
 
     def demand_new_shops(self) -> None:
-        """Raises Skipped where only existing shops may be used."""
+        """Raise Skipped if the profile only allows the use of existing shops."""
         if self.own.shops:
             raise Skipped("needs a new shop, and the profile names existing ones only (profile key own.open_shop)")
 
     def request_shop(self, company_name: str) -> tuple[HttpResponse, OpenShop | None]:
-        """One attempt to open a new shop in the way that the profile names; the shop is None when it was refused."""
+        """Try to create a shop by API or by command. Return the response, and the shop or None if it was rejected."""
         self.demand_new_shops()
         if self.own.platform_api:
             return self.shops.request(company_name)
-        shop, _ = self._by_command(company_name)
+        shop, _ = self._create_by_command(company_name)
         return shop.opening, shop
 
     def busy_seconds(self) -> float:
-        """A clock that stands still while a rate limit is waited out."""
+        """Return the monotonic time in seconds, minus all time spent waiting for rate limits."""
         return time.monotonic() - self.patience.waited
 
-    def _by_command(self, company_name: str) -> tuple[OpenShop, Session]:
-        """Its opening is the confirmation of its till, with the time from the start of the command."""
+    def _create_by_command(self, company_name: str) -> tuple[OpenShop, Session]:
+        """Create a shop with the profile's `own.open_shop` command, and return it with its owner's session.
+
+        The response that created its till stands in for the shop's creation, and is timed from the start of the
+        command.
+        """
         slug, started = self._naming.slug(), self.busy_seconds()
         people = new_people(slug)
         other_shops.run_command(self, self.own.open_shop, description(company_name, slug, *people))
         shop, owner = other_shops.move_in(self.way, *people, slug, company_name)
-        return self._keep(replace(shop, opening=replace(shop.opening, seconds=self.busy_seconds() - started))), owner
+        creation = replace(shop.opening, seconds=self.busy_seconds() - started)
+        return self._track_shop(replace(shop, opening=creation)), owner
 
-    def _existing(self, company_name: str) -> tuple[OpenShop, Session]:
-        """The next shop of the profile. Raises Skipped when it has no more."""
+    def _claim_existing_shop(self, company_name: str) -> tuple[OpenShop, Session]:
+        """Return the profile's next unused shop with its owner's session. Raise Skipped if there is none left."""
         if len(self.stores) >= len(self.own.shops):
             raise Skipped(f"needs {len(self.stores) + 1} shops, and the profile names fewer (profile key own.shops)")
         if not self.stores:
             self.clean_up("let other scenarios use the existing shops", other_shops.take_turn(self.namespace))
-        named = self.own.shops[len(self.stores)]
-        owner = self._person(named.owner, "TENANT_OWNER")
-        employee = self._person(named.salesperson, "TENANT_EMPLOYEE") if named.salesperson else owner
+        accounts = self.own.shops[len(self.stores)]
+        owner = self._load_credentials(accounts.owner, "TENANT_OWNER")
+        employee = self._load_credentials(accounts.salesperson, "TENANT_EMPLOYEE") if accounts.salesperson else owner
         shop, session = other_shops.move_in(self.way, owner, employee, self._naming.slug(), company_name)
         if any(store.shop.tenant_id == shop.tenant_id for store in self.stores):
             raise Unknown(f"own.shops names the shop of {owner.username} twice")
-        return self._keep(replace(shop, existing=True)), session
+        return self._track_shop(replace(shop, existing=True)), session
 
-    def _keep(self, shop: OpenShop) -> OpenShop:
+    def _track_shop(self, shop: OpenShop) -> OpenShop:
+        """Register a shop that will not be deleted, so that its books are still checked at clean-up. Return it."""
         self.shops.opened.append(shop)
-        self.clean_up(f'read the books of "{shop.company_name}"', lambda: self.shops.leave(shop.slug))
+        self.clean_up(f'check the stock and sales of "{shop.company_name}"', lambda: self.shops.leave(shop.slug))
         return shop
 
     def at_instance(self, session: Session, pod: Pod) -> Session:
-        """A session used straight at one instance of the application."""
+        """Return a session with the same token that sends its requests directly to one application pod."""
         return session.over(self.instance(pod))
 
-    def every_instance(self, ask: Callable[[Pod], Told]) -> dict[str, Told]:
-        """What each instance of the application answers, by its name.
+    def every_instance(self, query: Callable[[Pod], Told]) -> dict[str, Told]:
+        """Call `query` for each ready application pod, and return the results by pod name.
 
-        Whoever is taken away while it is asked, as an autoscaler may do at any time, is left out: it need not answer.
-        Raises Unknown when none is ready, or none stays.
+        A pod that is terminated in the meantime, for example by the autoscaler, need not respond and is left out. Raise
+        Unknown if no pod remains.
         """
-        answers = [(pod, ask(pod)) for pod in self.parts.ready_pods("application")]
-        staying = {pod.uid for pod in self.parts.pods("application") if not pod.leaving}
-        told = {pod.name: answer for pod, answer in answers if pod.uid in staying}
-        if not told:
-            raise Unknown("no instance of the application is ready")
-        return told
+        responses = [(pod, query(pod)) for pod in self.parts.ready_pods("application")]
+        remaining_uids = {pod.uid for pod in self.parts.pods("application") if not pod.leaving}
+        by_pod = {pod.name: response for pod, response in responses if pod.uid in remaining_uids}
+        if not by_pod:
+            raise Unknown("no pod of the application is ready")
+        return by_pod
 
     def books(self, shop: OpenShop) -> Books:
-        """Stock and money of a shop as they are stored.
+        """Read a shop's items, sales and sale lines from the database.
 
-        Of an existing shop, and without a history of stock, only the scenario's own goods can be recomputed.
+        For an existing shop, or without a stock history, only the items that this scenario created can be checked.
         """
         if self.own.stock_history and not shop.existing:
             return read_books(self.truth, shop.slug, shop.tenant_id)
         stocked = next((store.stocked for store in self.stores if store.shop == shop), {})
         return read_books_of(self.truth, shop.slug, shop.tenant_id, stocked)
 
-    def _check_books(self, shop: OpenShop) -> None:
+    def _assert_books_add_up(self, shop: OpenShop) -> None:
+        """Raise Broken unless the shop's stored stock and amounts are consistent with its sales."""
         expect(self.books(shop), adds_up(), f'Stock and money of "{shop.company_name}" do not add up (JS-354)')
 
-    def _remove_later(self, name: str, remove: Callable[[], None]) -> None:
-        remedy = "Delete them as the platform administrator; a later run does once they are a day old, or sooner."
+    def _register_removal(self, name: str, remove: Callable[[], None]) -> None:
+        """Schedule a shop's removal for the clean-up, with advice for the user in case it fails."""
+        remedy = "Delete these shops as the platform administrator. Any run also deletes them once they are a day old."
         self.left_data.removed_by(name, remove, Leftover("the shop", "shops", f"e2e-{self.run}-", remedy))
 
     def _remove_left_overs(self, administrator: Session) -> None:
+        """Delete the shops that dead runs have left behind, once per run."""
         if self._once.first("remove left-overs"):
             swept = partial(self.left_data.swept, "shops")
             leftovers.remove(self.cluster, administrator, self.database.own_table, self.run, swept)
 
 
 def workers_in(check: Mapping[str, Any]) -> list[str]:
-    """The pods that the health page names as workers, with or without Celery's `celery@` before them."""
+    """Return the worker pod names in the health page's Celery check, without any `celery@` prefix."""
     return [str(name).rpartition("@")[2] for name in check.get("workers") or []]
 
 
 def shop_of(world: World) -> Shop:
-    """The jewelry shop as this scenario uses it."""
+    """Return the scenario's installation as a `Shop`. Raise Unknown if the profile is for another system."""
     if not isinstance(world.installation, Shop):
-        raise Unknown(f"{world.installation.profile.title} is no jewelry shop")
+        raise Unknown(f"{world.installation.profile.title} is not the jewelry shop, which this step needs")
     return world.installation

@@ -1,4 +1,4 @@
-"""Shops of the suite's own: opened for one scenario, checked and removed at its end."""
+"""Creates test shops (tenants) for one scenario, and checks and deletes them when it ends."""
 
 from __future__ import annotations
 
@@ -12,32 +12,32 @@ from holdfast import HttpResponse, Skipped, Unknown, expect
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Sender, Session, Visitor
 
-_LETTERS = 4  # as agreed for names of shops; with run and scenario in front no two shops meet
-_DELETIONS = 3  # attempts
-_SLUG = 60  # characters of a shop's short name at most
-_PASSWORD_BYTES = 18  # 24 characters: no sign-in of the suite is worth guessing
+_SUFFIX_LENGTH = 4  # enough to be unique, because the run and the scenario precede it
+_DELETE_ATTEMPTS = 3
+_MAX_SLUG_LENGTH = 60
+_PASSWORD_BYTES = 18  # 24 characters, too many to guess
 
 
 @dataclass(frozen=True, slots=True)
 class Naming:
-    """What the names of a scenario's shops begin with."""
+    """Generates unique slugs for the shops of one scenario."""
 
     run: str
-    scenario: str  # of this scenario alone, also among those that run at the same time
-    _given: set[str] = field(default_factory=set, repr=False)
+    scenario: str  # unique even among scenarios that run in parallel
+    _used_suffixes: set[str] = field(default_factory=set, repr=False)
 
     def slug(self) -> str:
-        """A new short name, never the same twice: e2e-<run>-<scenario>-<4 letters>."""
-        tail = _letters()
-        while tail in self._given:
-            tail = _letters()
-        self._given.add(tail)
-        head = f"e2e-{self.run}-{self.scenario}"[: _SLUG - _LETTERS - 1].rstrip("-")
-        return f"{head}-{tail}"
+        """Return a new, unique slug of the form e2e-<run>-<scenario>-<4 letters>."""
+        suffix = _random_suffix()
+        while suffix in self._used_suffixes:
+            suffix = _random_suffix()
+        self._used_suffixes.add(suffix)
+        prefix = f"e2e-{self.run}-{self.scenario}"[: _MAX_SLUG_LENGTH - _SUFFIX_LENGTH - 1].rstrip("-")
+        return f"{prefix}-{suffix}"
 
 
-def _letters() -> str:
-    return "".join(secrets.choice(string.ascii_lowercase) for _ in range(_LETTERS))
+def _random_suffix() -> str:
+    return "".join(secrets.choice(string.ascii_lowercase) for _ in range(_SUFFIX_LENGTH))
 
 
 class Shops:
@@ -45,40 +45,42 @@ class Shops:
 
     def __init__(
         self,
-        way: Sender,
+        client: Sender,
         administrator: Callable[[], Person],
         naming: Naming,
         clean_up: Callable[[str, Callable[[], None]], None],
     ):
-        self._visitor = Visitor(way)
+        self._visitor = Visitor(client)
         self._administrator = administrator
         self._naming = naming
         self._clean_up = clean_up
         self.opened: list[OpenShop] = []
         self.before_removal: Callable[[OpenShop], None] = lambda _: None
-        self.signed_in: Callable[[Session], None] = lambda _: None  # told of the administrator before a shop is opened
+        self.signed_in: Callable[[Session], None] = lambda _: None  # called before each shop is created
 
     def administrator(self) -> Session:
-        """The platform administrator, signed in. Raises Broken with the shop's own cause when that fails."""
+        """Sign in as the platform administrator, and return the session. Raise Broken if that fails."""
         person = self._administrator()
-        answer = self._visitor.sign_in(person.username, person.password)
-        expect(answer, answered(200), "The platform administrator cannot sign in")
-        return Session(self._visitor.way, str(answer.json_field("access")))
+        response = self._visitor.sign_in(person.username, person.password)
+        expect(response, answered(200), "The platform administrator cannot sign in")
+        return Session(self._visitor.way, str(response.json_field("access")))
 
     def request(self, company_name: str, slug: str = "") -> tuple[HttpResponse, OpenShop | None]:
-        """One attempt to open a shop with branch, till, owner and sales staff; the shop is None when it was refused."""
+        """Try to create a shop with a branch, a till and two users. Return the response, and the shop or None."""
         session = self.administrator()
         self.signed_in(session)
         name = slug or self._naming.slug()
         owner, employee = new_people(name)
-        # Registered before the call: a shop whose confirmation got lost must go, too.
-        asked: list[HttpResponse] = []
-        self._clean_up(f"remove the shop {name}", lambda: None if _surely_refused(asked) else self._remove(name))
-        answer = session.send("POST", "/api/platform/shops/", description(company_name, name, owner, employee))
-        asked.append(answer)
-        if answer.status != 201:
-            return answer, None
-        body = answer.body
+        # Registered before the request, so that the shop is removed even if the response is lost.
+        responses: list[HttpResponse] = []
+        self._clean_up(
+            f"remove the shop {name}", lambda: None if _was_definitely_rejected(responses) else self._remove(name)
+        )
+        response = session.send("POST", "/api/platform/shops/", description(company_name, name, owner, employee))
+        responses.append(response)
+        if response.status != 201:
+            return response, None
+        body = response.body
         ids = (
             str(body["tenant_id"]),
             str(body["slug"]),
@@ -86,76 +88,79 @@ class Shops:
             str(body["branch_id"]),
             str(body["terminal_id"]),
         )
-        shop = OpenShop(*ids, owner, employee, answer)
+        shop = OpenShop(*ids, owner, employee, response)
         self.opened.append(shop)
-        return answer, shop
+        return response, shop
 
     def open(self, company_name: str) -> OpenShop:
-        """A shop that is open. Raises Broken with the cause when the shop refuses to open it."""
-        answer, shop = self.request(company_name)
-        expect(answer, answered(201), f'The shop "{company_name}" could not be opened')
+        """Create a shop, and return it. Raise Broken if the platform rejects the request."""
+        response, shop = self.request(company_name)
+        expect(response, answered(201), f'The shop "{company_name}" could not be opened')
         if shop is None:
-            raise Unknown(f"the opening was confirmed without its ids: {answer}")
+            raise Unknown(f"the response to the shop's creation lacks its ids: {response}")
         return shop
 
     def session(self, person: Person) -> Session:
-        """Somebody of a shop, signed in. Raises Broken with the cause when the shop refuses it."""
-        answer = self._visitor.sign_in(person.username, person.password)
-        expect(answer, answered(200), f"{person.role} of a new shop cannot sign in")
-        return Session(self._visitor.way, str(answer.json_field("access")))
+        """Sign a shop's user in, and return the session. Raise Broken if that fails."""
+        response = self._visitor.sign_in(person.username, person.password)
+        expect(response, answered(200), f"{person.role} of a new shop cannot sign in")
+        return Session(self._visitor.way, str(response.json_field("access")))
 
     def _remove(self, slug: str) -> None:
-        """Reads the books of the shop, then deletes it with all its rows; a shop that never came to be is no error."""
-        with suppress(Skipped):  # by a rate limit: a later run removes it as a left-over
+        """Check the shop's books, and then delete it with all its rows. It is no error if the shop does not exist."""
+        with suppress(Skipped):  # raised for a rate limit; a later run then removes the shop
             session = self._visitor.session(self._administrator())
-            found = [row for row in session.rows(f"/api/platform/shops/?prefix={slug}") if row["slug"] == slug]
+            rows = [row for row in session.rows(f"/api/platform/shops/?prefix={slug}") if row["slug"] == slug]
             try:
                 self.leave(slug)
             finally:
-                for row in found:
-                    _deleted(delete(session, row))
+                for row in rows:
+                    _require_deleted(delete(session, row))
 
     def leave(self, slug: str) -> None:
-        """Reads the books of the shop, which is not open from then on."""
+        """Stop tracking the shop, and call the `before_removal` hook, which checks its books."""
         for shop in [shop for shop in self.opened if shop.slug == slug]:
             self.opened.remove(shop)
             self.before_removal(shop)
 
 
 def delete(administrator: Session, row: Body) -> HttpResponse:
-    """Deletes a shop, as it stands in the list of shops, with all its rows.
+    """Delete a shop with all its data. `row` is its entry in the platform's list of shops.
 
-    Asks again after a 503: the deletion can deadlock with a job of that shop that is still running.
+    Retry after a 503, because the deletion can deadlock with one of the shop's running jobs.
     """
-    for _ in range(_DELETIONS):
-        answer = administrator.send("DELETE", f"/api/platform/shops/{row.get('id') or row['tenant_id']}/")
-        if answer.status != 503:
+    for _ in range(_DELETE_ATTEMPTS):
+        response = administrator.send("DELETE", f"/api/platform/shops/{row.get('id') or row['tenant_id']}/")
+        if response.status != 503:
             break
-    return answer
+    return response
 
 
-def _surely_refused(asked: list[HttpResponse]) -> bool:
-    """Whether the shop said that nothing was done; then there is nothing to remove."""
-    return any(400 <= answer.status < 500 or answer.json_field("outcome") == "not_done" for answer in asked)
+def _was_definitely_rejected(responses: list[HttpResponse]) -> bool:
+    """Return whether a response proves that the shop was not created, so that there is nothing to remove."""
+    return any(400 <= response.status < 500 or response.json_field("outcome") == "not_done" for response in responses)
 
 
-def _deleted(answer: HttpResponse) -> None:
-    if answer.status not in (204, 404):  # gone already is what was asked for
-        raise Unknown(f"a shop of the suite could not be removed: {answer}")
+def _require_deleted(response: HttpResponse) -> None:
+    """Raise Unknown unless the response says that the shop was deleted or was already gone."""
+    if response.status not in (204, 404):
+        raise Unknown(f"a test shop could not be removed: {response}")
 
 
 def new_people(slug: str) -> tuple[Person, Person]:
-    """Owner and employee of a new shop."""
-    tail = secrets.token_hex(2)  # user names are unique over all shops, also when the short name is not
-    return _person(f"{slug}.{tail}.owner", "TENANT_OWNER"), _person(f"{slug}.{tail}.till1", "TENANT_EMPLOYEE")
+    """Generate credentials for the owner and the employee of a new shop."""
+    suffix = secrets.token_hex(2)  # user names must be unique across shops, even if the slug is a duplicate
+    return _user_with_random_password(f"{slug}.{suffix}.owner", "TENANT_OWNER"), _user_with_random_password(
+        f"{slug}.{suffix}.till1", "TENANT_EMPLOYEE"
+    )
 
 
-def _person(username: str, role: str) -> Person:
+def _user_with_random_password(username: str, role: str) -> Person:
     return Person(username, secrets.token_urlsafe(_PASSWORD_BYTES), role)
 
 
 def description(company_name: str, slug: str, owner: Person, employee: Person) -> Body:
-    """A new shop, for the platform's API or for the command that takes its place."""
+    """Build the JSON body that describes a new shop, for the platform's API or the `own.open_shop` command."""
     return {
         "company_name": company_name,
         "slug": slug,
@@ -167,4 +172,5 @@ def description(company_name: str, slug: str, owner: Person, employee: Person) -
 
 
 def _credentials(person: Person) -> dict[str, str]:
+    """Return the user name, email address and password of a new user, as the API expects them."""
     return {"username": person.username, "email": f"{person.username}@example.test", "password": person.password}

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from holdfast import Installation, SqlError, Unknown
 from holdfast_examples.common.binding import stores
 
-_READ_S = 15.0  # seconds for one check on a busy node
+_TIMEOUT_S = 15.0  # seconds for one check on a busy node
 # amcheck of every B-tree index in the schema public, against its table
-_SOUND = """
+_CHECK_INDEXES_SQL = """
 SELECT count(bt_index_check(i.indexrelid, true)) AS checked FROM pg_index i
 JOIN pg_class c ON c.oid = i.indexrelid JOIN pg_am a ON a.oid = c.relam JOIN pg_class t ON t.oid = i.indrelid
 JOIN pg_namespace n ON n.oid = t.relnamespace
@@ -17,21 +17,21 @@ WHERE n.nspname = 'public' AND a.amname = 'btree' AND i.indisvalid
 """
 
 
-_TABLES = """
+_TABLES_SQL = """
 SELECT c.oid::regclass::text AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE n.nspname = 'public' AND c.relkind = 'r'
 """
 
 
 def soundness(system: Installation) -> Sequence[str]:
-    """What is wrong with indexes and tables on the primary; empty when they are sound."""
-    leader, found = stores.postgres(system).leader_address, []
+    """Run amcheck on the primary's indexes and tables, and return a message for each problem that it finds."""
+    primary, problems = stores.postgres(system).leader_address, []
     try:
-        if int(system.sql.value(leader, _SOUND, within=_READ_S)) == 0:
-            raise Unknown("no index was checked")
+        if int(system.sql.value(primary, _CHECK_INDEXES_SQL, within=_TIMEOUT_S)) == 0:
+            raise Unknown("amcheck found no index to check")
     except SqlError as error:
-        found.append(f"an index is not sound: {error.error}")
-    for table in [str(row["name"]) for row in system.sql.ask(leader, _TABLES)]:
-        rows = system.sql.ask(leader, "SELECT blkno, msg FROM verify_heapam(%s::regclass)", [table], within=_READ_S)
-        found += [f"{table}, block {row['blkno']}: {row['msg']}" for row in rows]
-    return found
+        problems.append(f"the index check (amcheck) failed: {error.error}")
+    for table in [str(row["name"]) for row in system.sql.ask(primary, _TABLES_SQL)]:
+        rows = system.sql.ask(primary, "SELECT blkno, msg FROM verify_heapam(%s::regclass)", [table], within=_TIMEOUT_S)
+        problems += [f"{table}, block {row['blkno']}: {row['msg']}" for row in rows]
+    return problems

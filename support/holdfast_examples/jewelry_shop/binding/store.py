@@ -1,4 +1,4 @@
-"""A shop at work: its people signed in, pieces in stock, sales made."""
+"""One shop (tenant) in a scenario, with its signed-in users, its inventory items and its sales."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ _NO_CATEGORY = ""
 
 
 def unique(name: str) -> str:
-    """The name with a tail of its own: an existing shop has what earlier runs have left."""
+    """Append a random suffix to a name, so that it cannot collide with data from earlier runs in an existing shop."""
     return f"{name}-{secrets.token_hex(4)}"
 
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """A piece of jewellery as its creation was confirmed."""
+    """An inventory item, with the request that created it and the response body."""
 
     id: str
     sku: str
@@ -33,13 +33,13 @@ class Piece:
 
     @property
     def opening(self) -> int:
-        """How many pieces the stock began with."""
+        """The quantity with which the item was created."""
         return int(self.sent["quantity"])
 
 
 @dataclass(slots=True)
 class Store:
-    """One open shop with its people, and what the scenario has done in it."""
+    """One shop, with the sessions of its owner and its salesperson (`till`), and the scenario's items and sales."""
 
     shop: OpenShop
     owner: Session
@@ -47,17 +47,17 @@ class Store:
     pieces: list[Piece] = field(default_factory=list)
     sales: list[HttpResponse] = field(default_factory=list)
     _category: str = _NO_CATEGORY
-    _corrected: Counter[str] = field(default_factory=Counter)  # piece -> sum of its corrections of stock
+    _adjustments: Counter[str] = field(default_factory=Counter)  # the net stock adjustment, by item id
 
     def person(self, role: str) -> Person:
-        """The owner, or the employee. Raises Skipped when the shop has none."""
+        """Return the owner for the role "owner", and otherwise the employee. Raise Skipped if there is no employee."""
         if role != "owner" and self.shop.employee == self.shop.owner:
             raise Skipped("needs the account of a salesperson (profile key own.shops)")
         return self.shop.owner if role == "owner" else self.shop.employee
 
-    def description(self, article: str, price: str, quantity: int, **others: Any) -> Body:
-        """What the owner says of a new piece; the article number gets a tail of its own."""
-        cost = str((Decimal(price) * Decimal("0.6")).quantize(Decimal("0.01")))  # below the price, or it is refused
+    def description(self, article: str, price: str, quantity: int, **overrides: Any) -> Body:
+        """Build the request body for a new inventory item. Its SKU is `article` with a random suffix."""
+        cost = str((Decimal(price) * Decimal("0.6")).quantize(Decimal("0.01")))  # it must not exceed the price
         body = {
             "tenant": self.shop.tenant_id,
             "sku": unique(article),
@@ -70,71 +70,78 @@ class Store:
             "quantity": quantity,
             "branch": self.shop.branch_id,
         }
-        return {**body, **others}
+        return {**body, **overrides}
 
     def category(self) -> str:
-        """The shop's one category of goods, made when it is first needed."""
+        """Return the id of the category for this scenario's items, creating it on first use."""
         if self._category == _NO_CATEGORY:
-            answer = self.owner.add_category(unique("Rings"), self.shop.tenant_id)
-            expect(answer, answered(201), "A new shop cannot add a category of goods")
-            self._category = str(answer.json_field("id"))
+            response = self.owner.add_category(unique("Rings"), self.shop.tenant_id)
+            expect(response, answered(201), "A new shop cannot add a category of goods")
+            self._category = str(response.json_field("id"))
         return self._category
 
     def stock(self, article: str, price: str, quantity: int) -> Piece:
-        """Adds a piece with its opening stock. Raises Broken with the shop's cause when it is refused."""
+        """Create an inventory item with this price and quantity. Raise Broken if the shop rejects it."""
         sent = self.description(article, price, quantity)
-        answer = self.owner.add_item(sent)
-        expect(answer, answered(201), "A new shop cannot take goods into stock")
-        piece = Piece(self.id_of(sent, answer), str(sent["sku"]), sent, answer.body)
+        response = self.owner.add_item(sent)
+        expect(response, answered(201), "A new shop cannot take goods into stock")
+        piece = Piece(self.id_of(sent, response), str(sent["sku"]), sent, response.body)
         self.pieces.append(piece)
         return piece
 
     def id_of(self, sent: Mapping[str, Any], confirmed: HttpResponse) -> str:
-        """Of a new piece; the published shop confirms one without it. Raises Broken when it is not listed either."""
+        """Return the id of a new item, from the response that confirmed it or else from the stock list.
+
+        The published shop's response has no id. Raise Broken if the item is not in the list either.
+        """
         if confirmed.json_field("id"):
             return str(confirmed.json_field("id"))
         for row in self.owner.each_row(f"/api/inventory/items/?search={sent['sku']}"):
             if row["sku"] == sent["sku"]:
                 return str(row["id"])
         headline = "Goods that were taken into stock are not in the stock list"
-        raise Broken(Explanation(headline, observations=[f"no {sent['sku']}"]))
+        raise Broken(Explanation(headline, observations=[f"the list has no item with the SKU {sent['sku']}"]))
 
     def correct(self, piece: Piece, kind: str, quantity: int) -> None:
-        """ADD, DEDUCT or SET, while nobody sells. Raises Broken when it is refused."""
-        expect(self.owner.adjust(piece.id, kind, quantity), answered(200), "A correction of stock was refused")
-        lines = [
-            line for sale in self.confirmed for line in sale.json_field("items") if line["inventory_item"] == piece.id
-        ]
-        left = self.stocked[piece.id] - sum(int(line["quantity"]) for line in lines)
-        self._corrected[piece.id] += {"ADD": quantity, "DEDUCT": -quantity, "SET": quantity - left}[kind]
+        """Adjust an item's stock, and record the change. `kind` is ADD, DEDUCT or SET.
+
+        No sale may be in progress. Raise Broken if the shop rejects the request.
+        """
+        expect(self.owner.adjust(piece.id, kind, quantity), answered(200), "A stock adjustment was refused")
+        in_stock = self.stocked[piece.id]
+        for sale in self.confirmed:
+            for line in sale.json_field("items"):
+                if line["inventory_item"] == piece.id:
+                    in_stock -= int(line["quantity"])
+        self._adjustments[piece.id] += {"ADD": quantity, "DEDUCT": -quantity, "SET": quantity - in_stock}[kind]
 
     @property
     def stocked(self) -> dict[str, int]:
-        """Opening stock and corrections of each piece, by its id, as they were confirmed."""
-        return {piece.id: piece.opening + self._corrected[piece.id] for piece in self.pieces}
+        """The initial quantity plus all confirmed adjustments, by item id. Sales are not subtracted."""
+        return {piece.id: piece.opening + self._adjustments[piece.id] for piece in self.pieces}
 
     def sell(self, *lines: tuple[Piece, int], tax: str = "10.00", terminal: str = "") -> HttpResponse:
-        """One attempt to sell; the answer is kept, whatever it is."""
-        wanted = [(piece.id, quantity) for piece, quantity in lines]
-        answer = self.till.sell(terminal or self.shop.terminal_id, wanted, tax)
-        self.sales.append(answer)
-        return answer
+        """Try to make a sale of (item, quantity) lines. Record and return the response, whatever its status."""
+        quantities = [(piece.id, quantity) for piece, quantity in lines]
+        response = self.till.sell(terminal or self.shop.terminal_id, quantities, tax)
+        self.sales.append(response)
+        return response
 
     def open_tills(self, number: int) -> list[str]:
-        """So many further tills in the shop's branch; their ids."""
-        answers = [self.owner.add_till(unique("till"), self.shop.branch_id) for _ in range(number)]
-        for answer in answers:
-            expect(answer, answered(201), "A shop cannot open a further till")
-        return [str(answer.json_field("id")) for answer in answers]
+        """Create `number` more tills in the shop's branch, and return their ids."""
+        responses = [self.owner.add_till(unique("till"), self.shop.branch_id) for _ in range(number)]
+        for response in responses:
+            expect(response, answered(201), "A shop cannot open another till")
+        return [str(response.json_field("id")) for response in responses]
 
     def rush(self, piece: Piece, tills: Sequence[str]) -> list[HttpResponse]:
-        """Every till sells one piece at the same moment; the answers in the order of the tills."""
+        """Have every till sell one unit of the item concurrently. Return the responses in the order of the tills."""
         with ThreadPoolExecutor(max_workers=len(tills)) as pool:
-            answers = list(pool.map(lambda till: self.till.sell(till, [(piece.id, 1)]), tills))
-        self.sales += answers
-        return answers
+            responses = list(pool.map(lambda till: self.till.sell(till, [(piece.id, 1)]), tills))
+        self.sales += responses
+        return responses
 
     @property
     def confirmed(self) -> list[HttpResponse]:
         """The sales that the shop has confirmed."""
-        return [answer for answer in self.sales if answer.status == 201]
+        return [response for response in self.sales if response.status == 201]

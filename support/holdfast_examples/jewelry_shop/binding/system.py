@@ -1,4 +1,4 @@
-"""What holdfast needs to know of jewelry-shop."""
+"""Registers jewelry-shop with holdfast: its settings, installation, vocabulary and steps."""
 
 from __future__ import annotations
 

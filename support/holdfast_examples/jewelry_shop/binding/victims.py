@@ -1,4 +1,4 @@
-"""What only the jewelry shop has that can be hit on purpose."""
+"""The fault targets that only the jewelry shop's features can name: its background workers."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _CHILD_KILLED = Hit(Means("exec (SIGKILL, one child process)", ("child-killed",)
 
 OWN = [
     shared_faults.hanging_victim("a background worker", WORKER),
-    # Of the one that is at the scenario's valuation.
+    # The "busy" worker is the one that runs the scenario's stock valuation.
     Victim("the busy background worker", {"is killed without warning": remember(lose, "worker").hitting(_KILLED)}),
     Victim(
         "one process of the busy background worker",

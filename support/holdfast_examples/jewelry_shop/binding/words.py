@@ -1,4 +1,4 @@
-"""What only the jewelry shop's features say: for each kind of gap in a sentence the words, and what they stand for."""
+"""The jewelry shop's vocabulary: the phrases that each step placeholder accepts, and the values they stand for."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from holdfast_examples.jewelry_shop.binding.sales import goods, opening, refused
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication, people
 from holdfast_examples.jewelry_shop.binding.tenants import isolation, suspension
 
-# Words that stand for themselves are listed without a meaning.
+# A phrase in a plain list is passed to the step unchanged.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subjects": {
         "the status pages": health_pages.look_up,
@@ -19,15 +19,15 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     },
     "Site": ["shop"],
     "News": health_pages.NEWS,
-    # Roles of people, and the shop's own words for them.
+    # User roles, with the binding's name for each.
     "Person": {"owner": "owner", "salesperson": "employee", "platform administrator": people.ADMINISTRATOR},
     "Doing": list(customers.DOING),
     "Keepsake": session_data.OWN,
-    # What the shop has confirmed to somebody, and what a step has recorded of it.
+    # The kinds of records that the shop confirms, with the class in which a step keeps each.
     "Thing": {"sale": Sale, "shop": opening.Opening, "person": people.SignIn, "ring": goods.Adding},
     "Stock": {"rings": selling.rings_left},
     "Trial": {"the salesperson tries one sale": refused_sales.enter_mistakes},
-    # What somebody may try with the goods of others.
+    # What one shop may try to do with another shop's item.
     "Attempt": {"read": "read", "sell": "sell", "change the stock of": "adjust"},
     # What the platform administrator does to a shop.
     "Decision": {
@@ -35,12 +35,12 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "suspends": partial(suspension.decide, "suspend"),
         "reopens": partial(suspension.decide, "resume"),
     },
-    # What is wrong with a ring that must not come into stock.
+    # The ways in which a new item can be invalid.
     "Mistake": {
         "the article number of another ring": "duplicate",
         "a selling price below its cost price": "below cost",
     },
-    # What a piece of jewellery belongs to, in the shop's own words.
+    # The references of an item that can point to another shop.
     "Property": {"branch": "branch", "category": "category", "branch and category": "both"},
     "Reason": list(reasons.REASONS),
     "Pretence": {"tries to use the shop as its owner": authentication.pretend},

@@ -1,10 +1,10 @@
-# The application: the Job that prepares the database, and the instances that answer.
+# The Django application: the Job that migrates the database, and the pods that serve requests.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: django-migrate
 spec:
-  backoffLimit: 6                  # attempts; each waits up to 90 s for a leader
+  backoffLimit: 6                  # each attempt waits up to 90 s for a primary
   template:
     metadata:
       labels: {app: jewelry-shop, component: django-migrate, app.kubernetes.io/version: 1.0.0}
@@ -63,17 +63,17 @@ spec:
   minReplicas: 3
   maxReplicas: 5
   metrics:
-    # 300 % of 50m: ordinary traffic stays below (at 250 % looking 50 times a second did not), two cores can exceed it.
+    # 300% of 50m. Ordinary traffic stays below it (50 reads a second exceed 250%), and two cores can exceed it.
     - type: Resource
       resource: {name: cpu, target: {type: Utilization, averageUtilization: 300}}
-    # As an absolute figure, so that idle use never scales.
+    # An absolute value, so that idle usage never triggers scaling.
     - type: Resource
       resource: {name: memory, target: {type: AverageValue, averageValue: 280Mi}}
   behavior:
     scaleUp:
       stabilizationWindowSeconds: 0
-      # One at a time, and the next when the figures are no longer those of its start (10 s to start, 25 s until they are
-      # told): they asked for a fifth instance, whose start met the customers who had piled up during the fourth's.
+      # Add one pod at a time, and wait until the metrics no longer reflect its startup (10 s, plus 25 s of metrics lag).
+      # Otherwise they trigger a fifth pod, whose startup competes with the requests that queued during the fourth's.
       policies: [{type: Pods, value: 1, periodSeconds: 45}]
     scaleDown:
       stabilizationWindowSeconds: 30
@@ -84,9 +84,9 @@ kind: Deployment
 metadata:
   name: django
 spec:
-  replicas: 3                      # at first delivery only; later the autoscaler's
-  # A release goes on when the new instance has served so long: starting takes a whole processor for two seconds, and on
-  # two of them the next start would meet the end of the old instance and the first requests of the new one.
+  replicas: 3                      # only the initial size; the autoscaler takes over
+  # A rollout continues once the new pod has served for this long. A startup takes a whole CPU for two seconds, and with
+  # two CPUs the next one would compete with the old pod's shutdown and the new pod's first requests.
   minReadySeconds: 5
   progressDeadlineSeconds: 60
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
@@ -100,7 +100,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # works on a single node too; lost nodes are ignored
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: jewelry-shop, component: django}}
       containers:
@@ -109,7 +109,7 @@ spec:
           args: [django]
           ports: [{name: http, containerPort: 8000}]
           lifecycle:
-            preStop: {exec: {command: [sleep, "5"]}}   # seconds for entrance and Service to forget this instance
+            preStop: {exec: {command: [sleep, "5"]}}   # lets the proxy and the Service drop this pod
           startupProbe:
             httpGet: {path: /health/startup/, port: http, httpHeaders: [{name: Host, value: localhost}]}
             periodSeconds: 1
@@ -124,7 +124,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 3
-            terminationGracePeriodSeconds: 5   # a hanging process does not finish requests: no need to wait for it
+            terminationGracePeriodSeconds: 5   # a hung process finishes no requests, so do not wait for it
           resources:
             requests: {cpu: 50m, memory: 176Mi}
             limits: {cpu: "1", memory: 320Mi}

@@ -1,4 +1,4 @@
-# What a database member needs for the backup: pgBackRest's server beside Patroni, from which the repository fetches.
+# Adds a pgBackRest server to each database pod, from which the repository host pulls its backups.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

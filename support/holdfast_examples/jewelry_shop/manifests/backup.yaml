@@ -1,16 +1,16 @@
-# The backup: a repository host of pgBackRest. The database's leader sends it every WAL segment, and it fetches the backups.
+# The pgBackRest repository host. The database primary pushes every WAL segment to it, and it pulls the full backups.
 apiVersion: v1
 kind: Service
 metadata:
   name: pgbackrest
 spec:
   selector: {app: pgbackrest}
-  publishNotReadyAddresses: true   # it is ready with its first backup, for which it must receive WAL
+  publishNotReadyAddresses: true   # it only becomes ready after its first backup, which needs to receive WAL
   ports:
     - {name: archive, port: 8432, targetPort: 8432}
     - {name: read-only, port: 8433, targetPort: 8433}
 ---
-# Where backups are fetched.
+# The database primary, from which the repository host pulls its backups.
 apiVersion: v1
 kind: Service
 metadata:
@@ -62,7 +62,7 @@ spec:
           resources:
             requests: {cpu: 10m, memory: 24Mi}
             limits: {cpu: 500m, memory: 128Mi}
-        # For restores. pgBackRest lets every client that it admits write, so the mount is what forbids it.
+        # The server for restores. pgBackRest lets every authorised client write, so the mount is read-only.
         - name: reader
           image: holdfast/pgbackrest:1
           imagePullPolicy: IfNotPresent

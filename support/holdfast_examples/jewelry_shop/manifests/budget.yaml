@@ -1,4 +1,4 @@
-# The namespace and what may be used in it. Figures: need at the largest size with one surge pod per Deployment and the Job.
+# The namespace and its quota. "need" is the usage at maximum scale, with one surge pod per Deployment and the Job.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -7,7 +7,7 @@ metadata:
     name: jewelry-shop
     app: jewelry-shop
     environment: reference
-    holdfast.dev/faults: allowed   # the suite may break things here
+    holdfast.dev/faults: allowed   # holdfast may inject faults here
 ---
 apiVersion: v1
 kind: ResourceQuota

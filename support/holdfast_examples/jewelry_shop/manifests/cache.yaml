@@ -1,4 +1,4 @@
-# Three cache servers and three watchers that choose their master.
+# Three Redis servers, and three Sentinels that elect their primary.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ metadata:
   name: redis-headless
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true   # servers and watchers must find each other before they are ready
+  publishNotReadyAddresses: true   # servers and Sentinels must find each other before they are ready
   selector: {app: redis, component: server}
   ports: [{name: redis, port: 6379, targetPort: 6379}]
 ---
@@ -28,7 +28,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: sentinel                   # the same pods under their other usual name
+  name: sentinel                   # a common alias for the same pods
 spec:
   selector: {app: redis, component: sentinel}
   ports: [{name: sentinel, port: 26379, targetPort: 26379}]
@@ -80,7 +80,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # works on a single node too; lost nodes are ignored
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: redis, component: server}}
       containers:
@@ -93,7 +93,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            # Where redis-cli looks for the password: probes need no other way to it.
+            # redis-cli reads the password from this variable, so the probes need not pass it.
             - {name: REDISCLI_AUTH, valueFrom: {secretKeyRef: {name: redis-secrets, key: password}}}
           volumeMounts: [{name: data, mountPath: /var/lib/redis}]
           startupProbe:
@@ -102,13 +102,13 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 90
           readinessProbe:
-            # LOADING and MASTERDOWN are answers, but not of a server that can work.
+            # A server that replies LOADING or MASTERDOWN is not ready.
             exec: {command: [sh, -c, "redis-cli ping | grep -q PONG"]}
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 2
           livenessProbe:
-            # Any answer will do; and a frozen server is replaced as master, not restarted.
+            # Any reply counts as alive. A frozen primary is replaced by a failover, not restarted.
             exec: {command: [redis-cli, ping]}
             periodSeconds: 20
             timeoutSeconds: 3
@@ -142,7 +142,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # works on a single node too; lost nodes are ignored
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: redis, component: sentinel}}
       containers:
@@ -165,7 +165,7 @@ spec:
             periodSeconds: 20
             failureThreshold: 3
           resources:
-            requests: {cpu: 50m, memory: 16Mi}   # it enters TILT when it waits 2 s for a CPU
+            requests: {cpu: 50m, memory: 16Mi}   # Sentinel enters TILT mode if it waits 2 s for a CPU
             limits: {cpu: 200m, memory: 48Mi}
   volumeClaimTemplates:
     - metadata:

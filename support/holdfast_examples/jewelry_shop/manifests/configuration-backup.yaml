@@ -1,4 +1,4 @@
-# pgBackRest on the database's members and on the repository host. They know each other by their certificates.
+# pgBackRest's settings for the database pods and the repository host, which authenticate each other by certificate.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -20,9 +20,9 @@ data:
     lock-path=/run/postgresql/pgbackrest
     log-level-file=off
     [global:archive-push]
-    # A server that shuts down tries three times to archive: a lost repository must not hold it up.
+    # PostgreSQL tries three times to archive when it shuts down. An unreachable repository must not delay that.
     io-timeout=2
-    # Nor may it fill the database's volume. WAL beyond this is dropped, and keep.sh then makes a new backup.
+    # Unarchived WAL must not fill the volume. Beyond this size it is dropped, and keep.sh then makes a new backup.
     archive-push-queue-max=512MiB
     [shop]
     pg1-path=/var/lib/postgresql/data/pgroot
@@ -51,11 +51,11 @@ data:
     pg1-path=/var/lib/postgresql/data/pgroot
     pg1-socket-path=/run/postgresql
   keep.sh: |
-    # Receives WAL, and makes a full backup at once, every six hours, and when WAL since the last one is missing.
+    # Receives WAL, and makes a full backup at startup, every six hours, and whenever the WAL archive has a gap.
     repository=${REPOSITORY:-/var/lib/pgbackrest}
     latest=$repository/backup/shop/latest
 
-    # A leader that is lost with its volume takes along what it had not archived. No restore gets past that gap.
+    # If a primary is lost with its volume, so is its unarchived WAL. No restore can get past that gap.
     has_gap() {
       local last number
       last=$(sed -n 's/^backup-archive-stop="\(.*\)"/\1/p' "$latest/backup.manifest")
@@ -73,5 +73,5 @@ data:
       if [[ ! -e $latest || $(find "$latest" -mmin +360) ]] || has_gap; then
         pgbackrest --stanza=shop stanza-create && pgbackrest --stanza=shop --type=full backup
       fi
-      if [[ -e $latest ]]; then sleep 60; else sleep 1; fi # seconds between two looks
+      if [[ -e $latest ]]; then sleep 60; else sleep 1; fi # seconds between checks
     done

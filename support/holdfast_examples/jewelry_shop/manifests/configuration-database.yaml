@@ -1,16 +1,16 @@
-# Patroni's two files. What differs between members, and the passwords, comes from the pod (postgres-start, environment).
+# Patroni's two configuration files. Passwords and per-member values come from postgres-start and the environment.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: postgres-config
 data:
   patroni.yml: |
-    # Local part of every member.
+    # The local configuration of every member.
     scope: jewelry-shop-db
     restapi:
       listen: 0.0.0.0:8008
     kubernetes:
-      # Lock and leader address in one update of one object.
+      # One atomic update then changes both the leader lock and the primary's address.
       use_endpoints: true
       scope_label: cluster-name
       labels: {application: spilo}
@@ -24,7 +24,7 @@ data:
       bin_dir: /usr/lib/postgresql/15/bin
       pgpass: /run/postgresql/pgpass
       use_unix_socket: true
-      # Cloned again if rewinding fails; divergence as such is healed by rewinding, not hidden by cloning.
+      # Clone again only if pg_rewind fails. Cloning after every divergence would hide the problem.
       remove_data_directory_on_rewind_failure: true
       remove_data_directory_on_diverged_timelines: false
       basebackup: [{checkpoint: fast}]
@@ -40,9 +40,9 @@ data:
         - host replication standby 0.0.0.0/0 scram-sha-256
         - host all all 0.0.0.0/0 scram-sha-256
     watchdog:
-      mode: "off"                # pods have no such device
+      mode: "off"                # pods have no watchdog device
   bootstrap.yml: |
-    # First values of the cluster's configuration; later changes are made live (PATCH /config).
+    # The cluster's initial configuration. Later changes are made live (PATCH /config).
     bootstrap:
       dcs:
         ttl: 20                  # the smallest that Patroni 4.1 obeys
@@ -52,7 +52,7 @@ data:
         synchronous_mode_strict: false
         synchronous_node_count: 1
         maximum_lag_on_failover: 1048576
-        failsafe_mode: true      # a slow API does not demote a leader that all members can still see
+        failsafe_mode: true      # a slow Kubernetes API does not demote a primary that all members can reach
         primary_start_timeout: 15
         postgresql:
           use_pg_rewind: true
@@ -65,13 +65,13 @@ data:
             wal_log_hints: "on"
             wal_keep_size: 128MB
             max_wal_size: 256MB
-            # A dead follower is noticed after this, and a commit waits no longer for it.
+            # A dead replica is dropped after this time, so commits stop waiting for it.
             wal_sender_timeout: 5s
             wal_receiver_timeout: 5s
             wal_receiver_status_interval: 1s
             wal_retrieve_retry_interval: 1s
             archive_mode: "on"
             archive_command: pgbackrest --stanza=shop archive-push %p
-            archive_timeout: 30s # about so much is lost with the whole database
+            archive_timeout: 30s # roughly how much data is lost if the whole database is
       # Small WAL segments: each archive_timeout, shutdown and promotion fills up or copies a whole one.
       initdb: [{encoding: UTF8}, {locale: C.UTF-8}, data-checksums, {wal-segsize: "4"}]

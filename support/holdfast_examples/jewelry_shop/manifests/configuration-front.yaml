@@ -1,4 +1,4 @@
-# The front's configuration; nginx-start replaces the names between @ signs.
+# The nginx proxy's configuration. nginx-start replaces the names between @ signs.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -20,8 +20,8 @@ data:
       server_tokens off;
       default_type text/plain;
       client_max_body_size 1m;
-      # The entrance keeps an unused connection for an hour. If this side closed it first, a request could just be on its
-      # way, and a sale that was sent is not sent again.
+      # The ingress keeps idle connections for an hour. If nginx closed one first, a request in flight could fail,
+      # and the ingress does not retry a sale.
       keepalive_timeout 2h;
 
       # The caller's request id if it looks like one, else a new one.
@@ -41,13 +41,13 @@ data:
         '"upstream_status": "$upstream_status"}';
       access_log /dev/stdout json if=$logged;
 
-      # Twice the same address: a connection that could not be made is tried once more, and the Service leads it elsewhere.
+      # The address is listed twice, so that a failed connection is retried. The Service then picks a pod again.
       upstream django {
         server django-service:80 max_fails=0;
         server django-service:80 max_fails=0;
       }
 
-      # Whoever asks for another name than the shop's.
+      # The default server, for requests with any other host name.
       server {
         listen 8080 default_server;
         location / { return 404; }
@@ -68,7 +68,7 @@ data:
           proxy_pass http://django;
           proxy_connect_timeout 500ms;
           proxy_read_timeout 30s;
-          # Never a second time once something was sent: a sale must not be made twice.
+          # Never retry a request that was already sent, or a sale could be made twice.
           proxy_next_upstream error timeout;
           proxy_next_upstream_tries 2;
           proxy_set_header Host $host;

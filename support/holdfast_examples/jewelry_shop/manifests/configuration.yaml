@@ -15,7 +15,7 @@ data:
   DB_POOL_MAX: "4"                 # connections per process
   DB_POOL_WAIT_S: "2"
   DB_DEADLINE_S: "10"              # longest time that one request may spend on the database
-  WEB_CONCURRENT_MAX: "8"          # requests at work in one process beside health pages
+  WEB_CONCURRENT_MAX: "8"          # concurrent requests per process, not counting health checks
   REDIS_USE_SENTINEL: "True"
   REDIS_SENTINELS: redis-sentinel-0.redis-sentinel-headless,redis-sentinel-1.redis-sentinel-headless,redis-sentinel-2.redis-sentinel-headless
   REDIS_MASTER_NAME: mymaster
@@ -24,9 +24,9 @@ data:
   CACHE_PREFIX: jewelry_shop
   SEARCH_CACHE_S: "3"
   CELERY_ACKS_LATE: "True"
-  CELERY_VISIBILITY_S: "20"        # unacknowledged work is delivered again after this
+  CELERY_VISIBILITY_S: "20"        # unacknowledged jobs are redelivered after this
   CELERY_RESTORE_S: "5"
-  JOB_RESEND_AFTER_S: "10"         # work that never started is sent again
+  JOB_RESEND_AFTER_S: "10"         # jobs that never started are queued again after this
   JOB_RESEND_EVERY_S: "5"
   RECEIPT_EVERY_S: "3"
   GOLD_PERIOD_S: "10"
@@ -44,9 +44,9 @@ kind: ConfigMap
 metadata:
   name: redis-config
 data:
-  REDIS_START_ROLE: sentinel       # a server asks the watchers for its role
+  REDIS_START_ROLE: sentinel       # a starting server gets its role from the Sentinels
   REDIS_PERSISTENCE: "yes"
-  REDIS_MIN_REPLICAS: "1"          # no confirmed write without a copy
+  REDIS_MIN_REPLICAS: "1"          # the primary rejects writes unless it has a replica
   REDIS_MAX_LAG_S: "3"
   REDIS_MASTER_NAME: mymaster
   SENTINEL_QUORUM: "2"

@@ -1,11 +1,11 @@
-# Three database members under Patroni, which elects the leader through the Kubernetes API.
+# Three PostgreSQL members under Patroni, which elects the primary through the Kubernetes API.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: jewelry-shop-db
 ---
-# The only rights of the system. Services are not writable: Patroni wants to make jewelry-shop-db-config, accepts the
-# refusal, and it is shipped below.
+# The shop's only RBAC permissions. They exclude writing Services: Patroni tries to create jewelry-shop-db-config, but
+# tolerates the denial, and that Service is defined below.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -20,7 +20,7 @@ rules:
     verbs: [patch]
   - apiGroups: [""]
     resources: [endpoints]
-    verbs: [list, watch, create]   # the API cannot narrow these to names
+    verbs: [list, watch, create]   # RBAC cannot restrict these by resource name
   - apiGroups: [""]
     resources: [endpoints]
     resourceNames: [jewelry-shop-db, jewelry-shop-db-config, jewelry-shop-db-sync, jewelry-shop-db-failover]
@@ -32,10 +32,10 @@ metadata:
   name: jewelry-shop-db
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: jewelry-shop-db}
 subjects:
-  - {kind: ServiceAccount, name: jewelry-shop-db, namespace: default}   # kustomize puts the shop's own in
+  - {kind: ServiceAccount, name: jewelry-shop-db, namespace: default}   # kustomize sets the real namespace
 ---
-# The leader's address. No selector: Patroni writes lock and address into the Endpoints of this name in one update, so a
-# frozen former leader is out as soon as another one leads.
+# The primary's Service. It has no selector: Patroni writes the lock and the address to its Endpoints in one update, so
+# a frozen former primary stops getting traffic as soon as another member takes over.
 apiVersion: v1
 kind: Service
 metadata:
@@ -80,7 +80,7 @@ spec:
   serviceName: jewelry-shop-db-config
   replicas: 3
   podManagementPolicy: Parallel
-  updateStrategy: {type: OnDelete}   # the order (followers first) is decided by whoever renews the members
+  updateStrategy: {type: OnDelete}   # whoever updates the members chooses the order (replicas first)
   selector: {matchLabels: {application: spilo, cluster-name: jewelry-shop-db}}
   template:
     metadata:
@@ -93,7 +93,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # works on a single node too; lost nodes are ignored
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {application: spilo, cluster-name: jewelry-shop-db}}
       containers:

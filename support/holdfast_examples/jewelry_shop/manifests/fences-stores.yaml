@@ -1,4 +1,4 @@
-# The fences of database, cache and watchers.
+# The NetworkPolicies for PostgreSQL, Redis and Sentinel.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -89,7 +89,7 @@ spec:
     - ports: [{port: 6379}]
       to: [{podSelector: {matchLabels: {app: redis, component: server}}}]
 ---
-# In a policy of its own, for both directions: watchers that cannot reach each other never agree on a new master.
+# A separate policy for both directions. Sentinels that cannot reach each other never agree on a new primary.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

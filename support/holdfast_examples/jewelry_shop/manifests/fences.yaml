@@ -1,4 +1,4 @@
-# Who may talk to whom: nobody, unless a policy of this file or of fences-stores.yaml says so.
+# NetworkPolicies. All traffic is denied unless a policy in this file or in fences-stores.yaml allows it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -57,7 +57,7 @@ spec:
         - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: holdfast}}
           podSelector: {matchLabels: {holdfast.dev/role: observer}}
 ---
-# Every program of the application may use the database; those that run all the time also the cache.
+# All of the application's pods may reach the database. The long-running ones may also reach the cache.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,10 +1,10 @@
-# The way in: entrance -> front -> application.
+# The path of a request: ingress -> nginx proxy -> application.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: jewelry-shop-ingress
   annotations:
-    # A connection that could not be made is tried again at another front: nothing was sent yet.
+    # A failed connection is retried at another nginx pod, which is safe because nothing was sent yet.
     projectcontour.io/retry-on: connect-failure
     projectcontour.io/num-retries: "2"
     traefik.ingress.kubernetes.io/router.middlewares: retry-on-connect-failure@file
@@ -53,7 +53,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # works on a single node too; lost nodes are ignored
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: jewelry-shop, component: nginx}}
       volumes:
@@ -72,8 +72,8 @@ spec:
             - {name: run, mountPath: /run/nginx}
             - {name: template, mountPath: /etc/nginx-template, readOnly: true}
           lifecycle:
-            preStop: {exec: {command: [sleep, "5"]}}   # seconds for the entrance to forget this instance
-          startupProbe:  # after a power cut the name service comes back later than the front, which waits for it
+            preStop: {exec: {command: [sleep, "5"]}}   # lets the ingress drop this pod
+          startupProbe:  # after a power cut, nginx has to wait for DNS, which comes back later
             httpGet: {path: /nginx-health, port: http}
             periodSeconds: 1
             failureThreshold: 90

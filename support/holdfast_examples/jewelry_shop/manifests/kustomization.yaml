@@ -1,4 +1,4 @@
-# The whole shop. Its namespace is said here only; no other file names it.
+# The whole shop. This is the only manifest that sets its namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: jewelry-shop
@@ -23,7 +23,7 @@ patches:
   - path: ../../common/manifests/patroni/member.yaml
     target: {kind: StatefulSet, name: jewelry-shop-db}
   - path: backup-member.yaml
-  - path: ../../common/manifests/pod-settings.yaml   # what every pod of the shop has in common
+  - path: ../../common/manifests/pod-settings.yaml   # settings shared by all pods
     target: {kind: Deployment|StatefulSet|Job}
-  - path: shop-settings.yaml       # what every long-running program of the application has in common
+  - path: shop-settings.yaml       # settings shared by the application's long-running pods
     target: {kind: Deployment, name: django|celery-worker|celery-beat}

@@ -1,5 +1,5 @@
-# Background work: two workers and one scheduler. Their health is the age of a tick that their own loop writes; to read
-# it takes a new process, which on a full machine may need seconds to start, and says nothing of the worker.
+# Two Celery workers and one scheduler. Their probes check the age of a heartbeat file that their main loop touches.
+# Each probe starts a process, which can take seconds on a busy node even if the worker is healthy.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -27,7 +27,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # works on a single node too; lost nodes are ignored
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: jewelry-shop, component: celery-worker}}
       containers:
@@ -59,7 +59,7 @@ metadata:
   name: celery-beat
 spec:
   replicas: 1
-  strategy: {type: Recreate}       # never two schedulers: everything periodic would happen twice
+  strategy: {type: Recreate}       # with two schedulers, every periodic task would run twice
   selector: {matchLabels: {app: jewelry-shop, component: celery-beat}}
   template:
     metadata:

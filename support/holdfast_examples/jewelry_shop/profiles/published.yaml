@@ -1,5 +1,5 @@
-# The shop without what the published one (m1ndvortex/jewely) lacks. Copy it, and put in your own names and
-# sizes: those here are the example's. See the example's README.md.
+# A profile that uses only what the published shop (m1ndvortex/jewely) has. Copy it, and replace the example's names
+# and sizes with your own. See the example's README.md.
 promises: [jewelry-shop]
 cluster: {namespace: jewelry-shop}
 workloads:
@@ -40,7 +40,7 @@ redis:
       reaches: [cache, cache watcher]
 web:
   shop: {url: "http://jewelry-shop.local", workloads: [front, application]}
-most_per_second: 15                         # the published nginx allows an address 20 API requests a second
+most_per_second: 15                         # the published nginx allows 20 API requests a second per client
 quota: {pods: 30, requests.cpu: 1200m, requests.memory: 3200Mi, limits.cpu: "20", limits.memory: 6144Mi, persistentvolumeclaims: 12, requests.storage: 5Gi, services: 16, configmaps: 12, secrets: 10}
 container_sizes:
   max: {cpu: "2", memory: 1Gi}

@@ -1,4 +1,4 @@
-# As shop-cache.yaml, with two servers more.
+# Like shop-cache.yaml, with two more servers.
 promises: [redis]
 cluster: {namespace: jewelry-shop}
 redis:

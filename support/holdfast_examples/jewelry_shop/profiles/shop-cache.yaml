@@ -1,4 +1,4 @@
-# The jewelry shop's own cache, as somebody describes it who knows nothing of the shop: for trying the general promises.
+# Describes only the jewelry shop's Redis, to test the promises that apply to any cache.
 promises: [redis]
 cluster: {namespace: jewelry-shop}
 redis:

@@ -1,4 +1,4 @@
-# As shop-database.yaml, where data may be lost: for trying what happens when copies are late.
+# Like shop-database.yaml, but it allows data loss, to test what happens when replicas lag.
 promises: [postgres]
 cluster: {namespace: jewelry-shop}
 postgres:

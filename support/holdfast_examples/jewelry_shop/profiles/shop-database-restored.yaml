@@ -1,4 +1,4 @@
-# As shop-database.yaml, with its backup, and with limits that a drill reaches within minutes.
+# Like shop-database.yaml, with its backup, and with limits that a restore test reaches within minutes.
 promises: [postgres]
 cluster: {namespace: jewelry-shop}
 postgres:

@@ -1,4 +1,4 @@
-# The jewelry shop's own database, as somebody describes it who knows nothing of the shop: for trying the general promises.
+# Describes only the jewelry shop's PostgreSQL, to test the promises that apply to any database.
 promises: [postgres]
 cluster: {namespace: jewelry-shop}
 postgres:

@@ -1,4 +1,4 @@
-# The entrance of the jewelry shop as a stranger would describe it: every promise of features/web but WB-107 is kept.
+# Describes the jewelry shop as a generic website. It keeps every promise of features/web except WB-107.
 promises: [web]
 cluster: {namespace: jewelry-shop}
 workloads:

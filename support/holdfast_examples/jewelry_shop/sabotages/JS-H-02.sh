@@ -1,4 +1,4 @@
-# The watchers let the server $1 lead. They take the one with the smallest number, and ask each for it every ten seconds.
+# Makes the server $1 the primary. The Sentinels pick the lowest replica-priority, which they read every ten seconds.
 set -eu
 
 name=$1.redis-headless.$POD_NAMESPACE.svc.$CLUSTER_DOMAIN
@@ -8,9 +8,9 @@ leads() { [[ $(watcher GET-MASTER-ADDR-BY-NAME | head -n 1) == "$name" ]]; }
 
 if ! leads; then
   server CONFIG SET replica-priority 1
-  until watcher REPLICAS | grep -x -A 1 slave-priority | grep -qx 1; do sleep 1; done # seconds between two looks
+  until watcher REPLICAS | grep -x -A 1 slave-priority | grep -qx 1; do sleep 1; done # seconds between checks
   watcher FAILOVER
   until leads; do sleep 1; done
-  server CONFIG SET replica-priority 100 # as it was
+  server CONFIG SET replica-priority 100 # back to the default
 fi
 until [[ $(server INFO replication | grep -c state=online) == 2 ]]; do sleep 1; done

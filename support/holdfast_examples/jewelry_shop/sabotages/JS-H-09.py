@@ -1,4 +1,4 @@
-"""A shop that has nothing to do with the tests: 2000 kinds of goods, and 500 sales. Read by a program of the shop."""
+"""Creates an unrelated shop with 2000 items and 500 sales. It runs in an application pod, from stdin."""
 # ruff: noqa: E402 (models can be imported when Django is ready)
 
 from decimal import Decimal

@@ -1,4 +1,4 @@
-# A copy keeps nothing on disk from now on.
+# Turns persistence off if this server is a replica.
 set -eu
 
 if ! redis-cli ROLE | grep -qx master; then redis-cli -e CONFIG SET appendonly no; fi

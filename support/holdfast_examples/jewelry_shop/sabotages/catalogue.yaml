@@ -1,11 +1,11 @@
-# Every deliberate breakage of the jewelry shop, one change each. Taken back by delivering the shop anew.
-#   kind     fresh: removed and delivered with what lies in the folder of its id | live: applied to the running shop
-#            | switch: a word in SHOP_SWITCH of app-config, all of the application restarted
+# The sabotages of the jewelry shop. Each makes one deliberate change, which redeploying the shop reverts.
+#   kind     fresh: redeployed from scratch with the folder named after its id | live: applied to the running shop
+#            | switch: a name in SHOP_SWITCH of app-config, followed by a restart of all the application's pods
 #   steps    what is done, in order: switch, patch, create, delete, database_config (merged into Patroni's live configuration),
-#            scale (a workload outside of the shop), run (a command in an instance, which may read a script)
+#            scale (a workload outside the shop), run (a command in a pod, which may read a script)
 #   restart  workloads that read the changed setting only at start
-#   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
-#   profile  by which it is proved, where it breaks what is promised of any website, database or cache
+#   origin   where the idea comes from; "own" means that it was devised here, for a promise that no other sabotage covers
+#   profile  the profile to prove it with, if it breaks a promise that applies to any website, database or cache
 - id: JS-S-01
   kind: live
   change: "Deployment celery-beat, spec.replicas 0"
@@ -52,7 +52,7 @@
   steps: [{switch: keep_stock}]
 - id: JS-S-09
   kind: live
-  change: "Secret app-secrets without DJANGO_SECRET_KEY: each instance makes a key of its own"
+  change: "Secret app-secrets without DJANGO_SECRET_KEY: each pod generates its own key"
   must_fail: [JS-251, JS-606, JS-1053]
   named_cause: "DJANGO_SECRET_KEY missing: sign-ins are valid on one instance only"
   origin: "defect known in the real system (placeholder and short signing key)"
@@ -77,12 +77,12 @@
   kind: switch
   change: "shared_search_cache: cache key of the till search without the shop id"
   must_fail: [JS-305]
-  named_cause: "cached search answer of another shop"
+  named_cause: "cached search results of another shop"
   origin: general
   steps: [{switch: shared_search_cache}]
 - id: JS-S-13
   kind: switch
-  change: "ignore_suspension: a shop's status is not looked at"
+  change: "ignore_suspension: a shop's status is not checked"
   must_fail: [JS-304]
   named_cause: "suspended shop can still sell"
   origin: general
@@ -96,7 +96,7 @@
   steps: [{switch: no_stock_lock}]
 - id: JS-S-15
   kind: switch
-  change: "two_commits: stock is lowered line by line in own transactions before the sale is stored"
+  change: "two_commits: each line deducts its stock in a separate transaction, before the sale is stored"
   must_fail: [JS-353, JS-354]
   named_cause: "stock lowered by a refused sale"
   origin: general
@@ -112,7 +112,7 @@
   restart: [Deployment/celery-worker]
 - id: JS-S-18
   kind: switch
-  change: "run_job_blindly: a repeated delivery writes its lines again"
+  change: "run_job_blindly: a redelivered job stores its results again"
   must_fail: [JS-403]
   named_cause: "steps executed twice after redelivery"
   origin: general
@@ -121,7 +121,7 @@
   kind: live
   change: "Deployment celery-beat, spec.replicas 2"
   must_fail: [JS-404]
-  named_cause: "two schedulers: periods executed twice"
+  named_cause: "two schedulers: the price update ran twice"
   origin: general
   steps:
     - patch: {kind: deployment, name: celery-beat, body: {spec: {replicas: 2}}}
@@ -165,9 +165,9 @@
   steps: [{switch: ack_before_commit}]
 - id: JS-S-25
   kind: switch
-  change: "pin_leader_address: the application keeps the leader's address it found at start"
+  change: "pin_leader_address: the application keeps using the primary's address from its startup"
   must_fail: [JS-505, JS-507]
-  named_cause: "pods confirm no write although the leader does"
+  named_cause: "pods cannot write, although the new primary accepts writes"
   origin: general
   steps: [{switch: pin_leader_address}]
 - id: JS-S-26
@@ -179,13 +179,13 @@
   steps: [{database_config: {postgresql: {use_pg_rewind: false}}}]
 - id: JS-S-28
   kind: fresh
-  change: "ConfigMap redis-config SENTINEL_RESOLVE_HOSTNAMES=no: watchers start with the master's address"
+  change: "ConfigMap redis-config SENTINEL_RESOLVE_HOSTNAMES=no: the Sentinels start with the primary's IP address"
   must_fail: [JS-601, JS-603]
   named_cause: "Sentinels know 0 replicas: announced host names are not resolved"
   origin: "defect known in the real system"
 - id: JS-S-29
   kind: live
-  change: "ConfigMap redis-config REDIS_START_ROLE=by-name: the first server always starts as master"
+  change: "ConfigMap redis-config REDIS_START_ROLE=by-name: the first server always starts as a primary"
   must_fail: [JS-604]
   named_cause: "restarted first server came up as second master"
   origin: "defect known in the real system"
@@ -202,14 +202,14 @@
   kind: live
   change: "ConfigMap app-config REDIS_USE_SENTINEL=False: cache and queue use the first server only"
   must_fail: [JS-606, JS-608]
-  named_cause: "application does not follow the cache master"
+  named_cause: "application does not use the current cache primary"
   origin: "defect known in the real system (clients sent to a dead address)"
   steps:
     - patch: {kind: configmap, name: app-config, body: {data: {REDIS_USE_SENTINEL: "False"}}}
   restart: [Deployment/django, Deployment/celery-worker, Deployment/celery-beat]
 - id: JS-S-33
   kind: switch
-  change: "ready_needs_cache: readiness fails when the cache does not answer"
+  change: "ready_needs_cache: readiness fails when the cache does not respond"
   must_fail: [JS-605]
   named_cause: "all pods taken out of service while the cache was away"
   origin: general
@@ -232,7 +232,7 @@
   kind: live
   change: "Deployment django, no preStop and terminationGracePeriodSeconds 0"
   must_fail: [JS-1101]
-  named_cause: "instances are cut off in the middle of requests"
+  named_cause: "pods were stopped in the middle of requests"
   origin: general
   steps:
     - patch:
@@ -288,14 +288,14 @@
     - delete: {kind: networkpolicy, name: allow-sentinel-to-sentinel}
 - id: JS-S-46
   kind: switch
-  change: "health_always_ok: health pages answer 200 ok without looking"
+  change: "health_always_ok: the health pages return 200 without checking anything"
   must_fail: [JS-804, JS-1001]
-  named_cause: "health page said ok while the database was away"
+  named_cause: "health page said ok while the database was down"
   origin: "trap in the document's own tests (TCP connect counts as health)"
   steps: [{switch: health_always_ok}]
 - id: JS-S-47
   kind: live
-  change: "ConfigMap app-config PROMETHEUS_MULTIPROC_DIR empty: each process counts for itself"
+  change: "ConfigMap app-config PROMETHEUS_MULTIPROC_DIR empty: each process reports only its own counters"
   must_fail: [JS-1002]
   named_cause: "counters differ from the traffic served"
   origin: general
@@ -316,10 +316,10 @@
   named_cause: "password found in the log of a Django pod"
   origin: general
   steps: [{switch: log_credentials}]
-# The shop itself never uses this address, so nothing but a look at it can show the mistake.
+# The shop never uses this Service, so only a direct check of it can find the mistake.
 - id: JS-S-61
   kind: live
-  change: "Service redis, selector component=sentinel: the cache's address leads to the watchers"
+  change: "Service redis, selector component=sentinel: the cache's Service points to the Sentinels"
   must_fail: [JS-103]
   named_cause: "redis leads to"
   origin: own
@@ -338,26 +338,26 @@
         type: strategic
         body: {spec: {template: {spec: {containers: [{name: django, env: [{name: APP_VERSION, value: 0.9.0}]}]}}}}
   restart: [Deployment/django]
-# Everything looks well until a leader is lost: members, roles, replication.
+# Members, roles and replication all look healthy until the primary is lost.
 - id: JS-S-63
   kind: live
-  change: "database cluster configuration pause=true: nobody takes over"
+  change: "database cluster configuration pause=true: automatic failover is off"
   must_fail: [JS-511]
   named_cause: "the failover is paused"
   origin: own
   steps: [{database_config: {pause: true}}]
-# Instances that are going, and replacements that are only coming, are sent customers. The front asks a second instance, so
-# a start of one second turns away one customer or none; the slow start alone is harmless (JS-H-13).
+# Pods get traffic while they terminate or start. The proxy retries at a second pod, so a startup of one second would
+# fail at most one request. The slow startup alone is harmless (JS-H-13).
 - id: JS-S-64
   kind: live
-  change: "Service django-service, publishNotReadyAddresses true, and instances that need 8 s to start"
+  change: "Service django-service, publishNotReadyAddresses true, and pods that need 8 s to start"
   must_fail: [JS-802]
   named_cause: "django-service leads to pods that are not ready"
   origin: own
   steps:
     - patch: {kind: service, name: django-service, body: {spec: {publishNotReadyAddresses: true}}}
     - patch: {kind: configmap, name: app-config, body: {data: {SHOP_START_DELAY_S: "8"}}}
-# Two fronts, each bound to one instance: the third stands idle while every single request is answered.
+# Each of the two proxy pods sticks to one application pod. Every request succeeds, but the third pod stays idle.
 - id: JS-S-65
   kind: live
   change: "Service django-service, sessionAffinity ClientIP"
@@ -366,7 +366,7 @@
   origin: own
   steps:
     - patch: {kind: service, name: django-service, body: {spec: {sessionAffinity: ClientIP}}}
-# Ready again seconds later, and no end with an error: whoever looks once sees nothing.
+# The pod exits cleanly and is ready again within seconds, so a single check would miss the restart.
 - id: JS-S-66
   kind: live
   change: "Deployment nginx, liveness probe that fails in the first seconds of every minute"
@@ -392,7 +392,7 @@
                       timeoutSeconds: 1
                       failureThreshold: 1
   restart: [Deployment/nginx]
-# Everything looks well: workers are ready and answer, receipts and prices come; only the shops' own work stands still.
+# The workers are ready and respond, and receipts and prices still appear. Only the shops' own jobs never run.
 - id: JS-S-67
   kind: live
   change: "Deployment celery-worker, env POSTGRES_PASSWORD taken from the key platform-password"
@@ -414,7 +414,7 @@
                       - name: POSTGRES_PASSWORD
                         valueFrom: {secretKeyRef: {name: postgres-secrets, key: platform-password}}
   restart: [Deployment/celery-worker]
-# Nobody is lost at all until a follower falls silent: then every sale waits for it.
+# Nothing fails until a replica stops responding. Then every sale waits for it.
 - id: JS-S-68
   kind: live
   change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0"
@@ -423,10 +423,10 @@
   origin: own
   steps:
     - database_config: {postgresql: {parameters: {wal_sender_timeout: 0, wal_receiver_timeout: 0}}}
-# Nothing shows it but the loss of both followers: one copy is still demanded, only of whom was heard of long ago.
+# This only shows when both replicas are lost. The primary still requires one, but counts one that has long been silent.
 - id: JS-S-69
   kind: live
-  change: "ConfigMap redis-config REDIS_MAX_LAG_S=60: a follower counts although nothing was heard of it for a minute"
+  change: "ConfigMap redis-config REDIS_MAX_LAG_S=60: a replica still counts after a minute of silence"
   must_fail: [JS-607]
   named_cause: "cache accepts writes that no replica has"
   origin: own
@@ -457,7 +457,7 @@
         name: allow-to-redis
         type: json
         body: [{op: add, path: /spec/ingress/0/from/-, value: {podSelector: {}}}]
-# It grows as promised, and stays large for good.
+# The application scales up as promised, but never scales down.
 - id: JS-S-72
   kind: live
   change: "HorizontalPodAutoscaler django-hpa, behavior.scaleDown.selectPolicy Disabled"
@@ -469,10 +469,10 @@
         kind: horizontalpodautoscaler
         name: django-hpa
         body: {spec: {behavior: {scaleDown: {selectPolicy: Disabled}}}}
-# Customers hardly notice: two instances are left. The third stays on a machine that is gone.
+# Customers hardly notice, because two pods are left. The third stays assigned to the lost node.
 - id: JS-S-73
   kind: live
-  change: "Deployment django tolerates an unreachable machine for an hour"
+  change: "Deployment django tolerates an unreachable node for an hour"
   must_fail: [JS-806]
   named_cause: "stay assigned to the lost node"
   origin: own
@@ -488,7 +488,7 @@
                   - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 3600}
                   - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 3600}
   restart: [Deployment/django]
-# The loss is a matter of luck: other writers flush the log for those who do not wait, the suite's own among them.
+# Whether data is lost is a matter of luck, because other writers, including holdfast's, also flush these commits' WAL.
 - id: JS-S-74
   kind: live
   change: "database cluster configuration synchronous_commit=local"
@@ -496,7 +496,7 @@
   named_cause: "a write is confirmed before a second member has it on disk: synchronous_commit is local"
   origin: own
   steps: [{database_config: {postgresql: {parameters: {synchronous_commit: local}}}}]
-# The database refuses what it has no space for, and the shop takes that for a warning.
+# The database rejects a sale because its disk is full, and the shop ignores the error.
 - id: JS-S-75
   kind: switch
   change: "ignore_full_disk: 201 is sent although the database had no space for the sale"
@@ -504,18 +504,18 @@
   named_cause: "confirmed sales missing after failover"
   origin: own
   steps: [{switch: ignore_full_disk}]
-# Hidden for as long as a frozen supervisor thaws within the promised time: it must stand still for longer than that.
+# This only shows if Patroni stays frozen for longer than the promised recovery time.
 - id: JS-S-76
   kind: switch
-  change: "keep_blocked_connections: who has waited for a lock in vain goes on with the same database member"
+  change: "keep_blocked_connections: after a lock timeout, the application stays connected to the same database member"
   must_fail: [JS-508]
   named_cause: "although the leader"  # some or all writes fail: a pool that grows meanwhile reaches the new one
   origin: own
   steps: [{switch: keep_blocked_connections}]
-# Every instance answers at its own port, and nobody reaches one.
+# Every pod responds on its own port, but none can be reached through the Service.
 - id: JS-S-77
   kind: live
-  change: "Service django-service, port 80 leads to port 8001 of the instances"
+  change: "Service django-service, port 80 points to port 8001 of the pods"
   must_fail: [JS-103, JS-104]
   named_cause: "django-service leads to port 8001, where no process listens"
   origin: general
@@ -530,10 +530,10 @@
         name: allow-to-django
         type: json
         body: [{op: add, path: /spec/ingress/0/ports/-, value: {port: 8001}}]
-# Whoever waits for the database is restarted in vain, and serves later than it.
+# Pods are restarted needlessly while the database is down, and so recover later than it does.
 - id: JS-S-78
   kind: live
-  change: "Deployment django, liveness check on the page that tells whether the database answers"
+  change: "Deployment django, liveness probe on the readiness page, which depends on the database"
   must_fail: [JS-804]
   named_cause: "its liveness probe failed after the database was hit"
   origin: general
@@ -546,7 +546,7 @@
   restart: [Deployment/django]
 - id: WB-S-07
   kind: live
-  change: "Deployment metrics-server of the platform, replicas 0: the autoscaler has no figures"
+  change: "Deployment metrics-server of the platform, replicas 0: the autoscaler has no metrics"
   must_fail: [WB-109]
   named_cause: "autoscaler has no metrics: metrics API not available"
   origin: general
@@ -563,14 +563,14 @@
 # ------------------------------------------------------------------ what any database promises; PG-S-01 and -09: setups/patroni
 - id: PG-S-02
   kind: fresh
-  change: "StatefulSet jewelry-shop-db, env PATRONI_KUBERNETES_FOLLOWER_LABEL_VALUE=master: copies carry the leader's label"
+  change: "StatefulSet jewelry-shop-db, env PATRONI_KUBERNETES_FOLLOWER_LABEL_VALUE=master: replicas get the primary's label"
   must_fail: [PG-101]
   named_cause: "3 members are labelled leader"
   origin: "defect known in several operators"
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
 - id: PG-S-03
   kind: live
-  change: "database cluster configuration pause=true: nobody takes over"
+  change: "database cluster configuration pause=true: automatic failover is off"
   must_fail: [PG-102, PG-103, PG-106]
   named_cause: "no member may take over: the failover is paused"
   origin: general
@@ -584,10 +584,10 @@
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
   steps: [{database_config: {ttl: 80}}]
-# A leader that is cut off goes on confirming what nobody else will ever have.
+# A primary that is cut off keeps confirming writes that no replica will ever get.
 - id: PG-S-05
   kind: live
-  change: "database cluster configuration synchronous_mode=false: writes are confirmed before a copy has them"
+  change: "database cluster configuration synchronous_mode=false: writes are confirmed before a replica has them"
   must_fail: [PG-104, PG-108]
   named_cause: "replicas are asynchronous"
   origin: "default of most installations"
@@ -595,7 +595,7 @@
   steps: [{database_config: {synchronous_mode: false}}]
 - id: PG-S-06
   kind: live
-  change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0: a silent copy is waited for"
+  change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0: commits wait for a dead replica"
   must_fail: [PG-107]
   named_cause: "a silent replica is never dropped: wal_sender_timeout is 0"
   origin: general
@@ -611,7 +611,7 @@
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
 - id: PG-S-08
   kind: live
-  change: "database cluster configuration recovery_min_apply_delay=60s: copies apply changes a minute late"
+  change: "database cluster configuration recovery_min_apply_delay=60s: replicas apply changes a minute late"
   must_fail: [PG-110]
   named_cause: "is 60 s behind, as it is set"
   origin: general
@@ -637,7 +637,7 @@
 # ------------------------------------------------------------------ what any cache promises
 - id: RD-S-01
   kind: live
-  change: "a watcher watches an address that nobody has"
+  change: "one Sentinel monitors an address where no server runs"
   must_fail: [RD-101]
   named_cause: "the Sentinels name 127.0.0.9 and"
   origin: "commonest trouble on Kubernetes"
@@ -652,7 +652,7 @@
         command: redis-cli -e -p 26379 SENTINEL MONITOR mymaster 127.0.0.9 6379 2   # in its own pod, where no server listens
 - id: RD-S-02
   kind: live
-  change: "four watchers must agree, and there are three"
+  change: "the quorum is 4, but there are only three Sentinels"
   must_fail: [RD-102, RD-103, RD-106]
   named_cause: "4 must agree, and so many cannot be reached"
   origin: general
@@ -663,7 +663,7 @@
     - run: {in: Pod/redis-sentinel-2, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 4}
 - id: RD-S-03
   kind: live
-  change: "copies keep nothing on disk"
+  change: "replicas keep nothing on disk"
   must_fail: [RD-104]
   named_cause: "keeps nothing on disk"
   origin: general
@@ -679,10 +679,10 @@
   named_cause: "keeps nothing on disk"
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
-# Everything looks well until a watcher is away: then two are left, and three would have to agree.
+# Everything looks healthy until a Sentinel is down. The remaining two then cannot reach the quorum.
 - id: RD-S-05
   kind: live
-  change: "all three watchers must agree"
+  change: "the quorum is 3, so all three Sentinels must agree"
   must_fail: [RD-106]
   named_cause: "3 must agree, and so many cannot be reached"
   origin: general
@@ -693,7 +693,7 @@
     - run: {in: Pod/redis-sentinel-2, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 3}
 - id: RD-S-06
   kind: live
-  change: "every server may use 2 MB and throws away what was used least lately"
+  change: "every server is limited to 2 MB, and evicts the least recently used keys"
   must_fail: [RD-107]
   named_cause: "keys are evicted"
   origin: general

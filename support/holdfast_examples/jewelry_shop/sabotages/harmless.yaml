@@ -1,20 +1,20 @@
-# Changes that break no promise: the whole suite stays green. Same form as catalogue.yaml. Several are tried in one run,
-# unless they set the same thing, or strain the same thing: then each is harmless alone, and both are too much.
+# Changes that break no promise, so every scenario must still pass. The format is that of catalogue.yaml. One run combines
+# several, unless they set the same value or strain the same resource: those are only harmless one at a time.
 - id: JS-H-01
   kind: live
-  change: "the last member leads the database"
+  change: "the last database member is the primary"
   must_fail: []
   steps:
     - run: {in: StatefulSet/jewelry-shop-db, container: postgres, command: bash -s jewelry-shop-db-2, script: JS-H-01.sh}
 - id: JS-H-02
   kind: live
-  change: "the second server leads the cache"
+  change: "the second cache server is the primary"
   must_fail: []
   steps:
     - run: {in: StatefulSet/redis-sentinel, container: sentinel, command: bash -s redis-1, script: JS-H-02.sh}
 - id: JS-H-03
   kind: live
-  change: "every answer 50 ms later"
+  change: "every response takes 50 ms longer"
   must_fail: []
   steps: [{patch: {kind: configmap, name: app-config, body: {data: {SHOP_DELAY_MS: "50"}}}}]
   restart: [Deployment/django, Deployment/celery-worker, Deployment/celery-beat]
@@ -30,22 +30,22 @@
   must_fail: []
 - id: JS-H-06
   kind: fresh
-  change: "two idle pods and a finished Job of somebody else in the namespace"
+  change: "two unrelated idle pods and a finished Job in the namespace"
   must_fail: []
 - id: JS-H-07
   kind: live
-  change: "three instances of nginx, where the profile says `at least 2`"
+  change: "three nginx pods, where the profile says `at least 2`"
   must_fail: []
   steps: [{patch: {kind: deployment, name: nginx, body: {spec: {replicas: 3}}}}]
   restart: [Deployment/nginx]
 - id: JS-H-08
   kind: live
-  change: "front and background workers restarted a moment ago"
+  change: "nginx and the background workers have just been restarted"
   must_fail: []
   restart: [Deployment/nginx, Deployment/celery-worker]
 - id: JS-H-09
   kind: live
-  change: "an unrelated shop with 2000 kinds of goods and 500 sales"
+  change: "an unrelated shop with 2000 items and 500 sales"
   must_fail: []
   steps:
     - run:
@@ -55,12 +55,12 @@
         script: JS-H-09.py
 - id: JS-H-10
   kind: live
-  change: "the database's members look after each other every second"
+  change: "Patroni's loop_wait is 1 s"
   must_fail: []
   steps: [{database_config: {loop_wait: 1}}]
 - id: JS-H-11
   kind: fresh
-  change: "every program may use half as much of a processor"
+  change: "the CPU limits are halved"
   must_fail: []
   strains: starts of programs
 - id: JS-H-12
@@ -76,7 +76,7 @@
   strains: starts of programs
 - id: JS-H-14
   kind: fresh
-  change: "no answer names the instance that gave it, and the profile says so"
+  change: "responses do not name the pod that served them, and the profile says so"
   must_fail: []
 - id: JS-H-15
   kind: switch
@@ -85,7 +85,7 @@
   profile: support/holdfast_examples/jewelry_shop/profiles/published.yaml
   steps: [{switch: as_published}]
   restart: [Deployment/django]
-# Of what any cache promises.
+# For the promises that apply to any cache.
 - id: RD-H-01
   kind: live
   change: "five cache servers"

@@ -1,4 +1,4 @@
-"""What the shop's YAML files say fits what its code knows."""
+"""Checks that the shop's YAML files agree with its code."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 import yaml
 
 HOME = Path(__file__).parents[1]
-# Told by the pod, not by the ConfigMap.
+# These come from the pod's spec, not from the ConfigMap.
 FROM_THE_POD = {
     "pod_name",
     "shop_service",
@@ -23,23 +23,25 @@ FROM_THE_POD = {
 OF_THE_START_SCRIPT = {"SHOP_START_DELAY_S"}
 
 
-def _config() -> ast.Module:
+def _parse_config_module() -> ast.Module:
     return ast.parse((HOME / "app" / "shop" / "config.py").read_text())
 
 
-def _settings() -> set[str]:
-    found = next(node for node in _config().body if isinstance(node, ast.ClassDef) and node.name == "Config")
-    names = {node.target.id for node in found.body if isinstance(node, ast.AnnAssign)}
+def _config_map_settings() -> set[str]:
+    config_class = next(
+        node for node in _parse_config_module().body if isinstance(node, ast.ClassDef) and node.name == "Config"
+    )
+    names = {node.target.id for node in config_class.body if isinstance(node, ast.AnnAssign)}
     return names - FROM_THE_POD
 
 
 def _switches() -> set[str]:
-    made = next(
+    assignment = next(
         node
-        for node in _config().body
+        for node in _parse_config_module().body
         if isinstance(node, ast.Assign) and getattr(node.targets[0], "id", "") == "SWITCHES"
     )
-    return set(ast.literal_eval(made.value.args[0]))
+    return set(ast.literal_eval(assignment.value.args[0]))
 
 
 def _catalogue() -> list[dict]:
@@ -49,8 +51,8 @@ def _catalogue() -> list[dict]:
 
 def test_every_setting_is_in_the_config_map_and_read():
     documents = yaml.safe_load_all((HOME / "manifests" / "configuration.yaml").read_text())
-    told = next(document["data"] for document in documents if document["metadata"]["name"] == "app-config")
-    assert {name.lower() for name in told.keys() - OF_THE_START_SCRIPT} == _settings()
+    config_map = next(document["data"] for document in documents if document["metadata"]["name"] == "app-config")
+    assert {name.lower() for name in config_map.keys() - OF_THE_START_SCRIPT} == _config_map_settings()
 
 
 def test_settings_are_text():
@@ -60,13 +62,13 @@ def test_settings_are_text():
 
 def test_every_switch_is_guarded_in_the_code_and_in_the_catalogue():
     code = "".join(path.read_text() for path in (HOME / "app").rglob("*.py"))
-    for word in _switches():
-        assert f'sabotaged("{word}")' in code, word
+    for switch in _switches():
+        assert f'sabotaged("{switch}")' in code, switch
     listed = {step["switch"] for entry in _catalogue() for step in entry.get("steps", []) if "switch" in step}
     assert listed == _switches()
 
 
-def test_every_folder_and_every_script_of_a_variant_is_there_and_used():
+def test_every_sabotage_folder_and_script_exists_and_is_used():
     named = {entry["id"] for entry in _catalogue() if entry["kind"] == "fresh"}
     named |= {step["run"].get("script") for entry in _catalogue() for step in entry.get("steps", []) if "run" in step}
     assert named - {None} == {path.name for path in (HOME / "sabotages").glob("*-[SH]-*")}

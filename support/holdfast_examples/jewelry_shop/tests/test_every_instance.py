@@ -1,4 +1,4 @@
-"""Asking every instance while an autoscaler takes one away."""
+"""Querying every pod while the autoscaler removes one."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ def answers(before: list[Pod], after: list[Pod]) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("after", [[STAYS], [STAYS, replace(GOES, leaving=True)]], ids=["gone", "leaving"])
-def test_an_instance_that_is_taken_away_meanwhile_need_not_answer(after: list[Pod]) -> None:
+def test_a_pod_that_is_terminated_during_the_query_is_left_out(after: list[Pod]) -> None:
     assert answers([STAYS, GOES], after) == {"django-1": "from django-1"}
 
 
-def test_an_instance_that_breaks_while_it_is_asked_is_no_way_out() -> None:
+def test_a_pod_that_crashes_during_the_query_still_counts() -> None:
     assert set(answers([STAYS, GOES], [STAYS, replace(GOES, ready=False, restarts=1)])) == {"django-1", "django-2"}
 
 
-def test_nobody_to_ask_proves_nothing() -> None:
-    with pytest.raises(Unknown, match="no instance of the application is ready"):
+def test_it_is_inconclusive_if_no_queried_pod_remains() -> None:
+    with pytest.raises(Unknown, match="no pod of the application is ready"):
         answers([GOES], [STAYS])

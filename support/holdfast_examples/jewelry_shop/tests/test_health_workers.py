@@ -56,7 +56,7 @@ def workers(monkeypatch, control):
 
 
 @pytest.mark.parametrize(
-    ("pings", "named"),
+    ("pings", "expected"),
     [
         ([TWO], ["a", "b"]),
         ([[QueueBroken()], TWO], ["a", "b"]),  # a connection from before a Redis failover
@@ -70,10 +70,10 @@ def workers(monkeypatch, control):
 def test_the_ping_is_retried_once_after_a_connection_error(workers, control, pings, expected):
     control.pings = list(pings)
     assert workers.answering() == expected
-    assert not control.pings, "every ping that was to be made was made"
+    assert not control.pings, "not all expected pings were sent"
 
 
-@pytest.mark.parametrize(("heard", "named"), [(TWO, ["a", "b"]), ([], None)])
+@pytest.mark.parametrize(("replies", "expected"), [(TWO, ["a", "b"]), ([], None)])
 def test_replies_count_even_if_the_ping_is_still_listening_at_the_timeout(
     workers, control, monkeypatch, replies, expected
 ):

@@ -1,4 +1,4 @@
-"""What dead runs left behind: whose shops and rows are removed, and whose are never touched."""
+"""Which shops and rows of dead runs are removed, and which are never touched."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ NOW = datetime(2026, 1, 2, 12, tzinfo=UTC)
 
 
 class Cluster:
-    """Notes of faults, and the Leases of the runs that show a life sign or are not mended yet."""
+    """A fake cluster with the fault history, and the Leases of runs that are alive or not cleaned up yet."""
 
     def __init__(self, leases: list[str]) -> None:
         self.leases = leases
@@ -49,7 +49,7 @@ class Cluster:
 
 
 class Session:
-    """The platform administrator."""
+    """A fake session of the platform administrator."""
 
     def __init__(self, rows: list[dict[str, Any]] | None) -> None:
         self.shops, self.removed = rows, []  # type: ignore[var-annotated]
@@ -65,7 +65,7 @@ class Session:
 
 
 class Sql:
-    """The database; keeps what it was asked."""
+    """A fake database that records its queries."""
 
     def __init__(self, number: int = 0) -> None:
         self.asked: list[Any] = []
@@ -86,10 +86,10 @@ def shop(slug: str, hours: float) -> dict[str, Any]:
 
 
 @pytest.fixture
-def told(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
-    found: list[tuple[str, str]] = []
-    monkeypatch.setattr(leftovers, "attach_text", lambda name, text: found.append((name, text)))
-    return found
+def attachments(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
+    recorded: list[tuple[str, str]] = []
+    monkeypatch.setattr(leftovers, "attach_text", lambda name, text: recorded.append((name, text)))
+    return recorded
 
 
 @pytest.mark.parametrize(
@@ -100,16 +100,16 @@ def told(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
         ("e2e-alive-js205w0n3-abcd", 25, True),  # no run lasts that long
         ("e2e-dead-too-js205w0n3-abcd", 0.1, False),  # of a run whose name only begins like that
         ("e2e-dead-nonewn12-abcd", 0.1, True),  # of a run with a single process
-        ("neighbour", 1000, False),  # not the suite's
+        ("neighbour", 1000, False),  # not holdfast's
         ("e2e-demo", 1000, False),
         ("my-e2e-dead-js205w0n3-abcd", 1000, False),
     ],
 )
-def test_only_what_nobody_else_removes_is_left_over(slug: str, hours: float, left: bool) -> None:
+def test_only_test_shops_of_dead_runs_or_older_than_a_day_are_abandoned(slug: str, hours: float, left: bool) -> None:
     assert leftovers.is_left(shop(slug, hours), {"dead"}, NOW) is left
 
 
-def test_a_run_is_dead_when_it_broke_something_did_not_end_well_and_shows_no_life_sign() -> None:
+def test_a_run_is_dead_if_it_injected_a_fault_never_finished_and_has_no_lease() -> None:
     cluster: Any = Cluster(["run-living"])
     moments = iter(range(1000, 2000))
     for run in ("dead", "living", "good", "mine"):
@@ -127,14 +127,14 @@ def test_a_run_that_died_before_its_first_fault_is_dead_too_and_excuses_no_resta
     assert history.spans(cluster) == []
 
 
-def test_a_run_that_broke_nothing_ends_well_without_a_note() -> None:
+def test_a_run_without_faults_leaves_no_history() -> None:
     cluster: Any = Cluster([])
     history.ended_well(cluster, "mine")
     assert cluster.notes is None
     assert leftovers.dead_runs(cluster, "mine") == set()
 
 
-def test_without_the_right_to_look_only_age_decides() -> None:
+def test_no_run_counts_as_dead_without_permission_to_read_the_history() -> None:
     class Forbidden:
         def get(self, *_: Any) -> Any:
             raise ApiError(403, "Forbidden", "no")
@@ -143,7 +143,7 @@ def test_without_the_right_to_look_only_age_decides() -> None:
     assert leftovers.dead_runs(closed, "mine") == set()
 
 
-def test_left_overs_are_removed_and_told(told: list[tuple[str, str]]) -> None:
+def test_leftovers_are_removed_and_reported(attachments: list[tuple[str, str]]) -> None:
     cluster: Any = Cluster([])
     history.remember(cluster, "a member", 5, "dead", lambda: 1000.0)
     session: Any = Session([shop("e2e-dead-js502w0n1-abcd", 0), shop("e2e-mine-js502w0n1-abcd", -100_000)])
@@ -151,39 +151,42 @@ def test_left_overs_are_removed_and_told(told: list[tuple[str, str]]) -> None:
     leftovers.remove(cluster, session, OwnTable(sql, "leader", "probe"), "mine")
     assert session.removed == [("DELETE", "/api/platform/shops/id-of-e2e-dead-js502w0n1-abcd/")]
     assert sql.asked == [("leader", [["dead"]])]
-    assert told == [
-        ("Left-overs of dead runs, removed", "shop e2e-dead-js502w0n1-abcd: answered 204\n7 rows of probes")
+    assert attachments == [
+        (
+            "Left-overs of dead runs, removed",
+            "shop e2e-dead-js502w0n1-abcd: the deletion returned 204\n7 rows that probes had written",
+        )
     ]
 
 
-def test_nothing_left_over_is_not_worth_a_word(told: list[tuple[str, str]]) -> None:
+def test_nothing_is_reported_without_leftovers(attachments: list[tuple[str, str]]) -> None:
     cluster, session, sql = Cluster([]), Session([]), Sql()
     leftovers.remove(cluster, session, OwnTable(sql, "leader", "probe"), "mine")  # type: ignore[arg-type]
-    assert told == []
+    assert attachments == []
 
 
 @pytest.mark.parametrize(("rows", "number"), [(None, 0), ([], -1)])
-def test_what_cannot_be_removed_is_told_and_hurts_no_scenario(
-    told: list[tuple[str, str]], rows: list[dict[str, Any]] | None, number: int
+def test_a_failed_removal_is_reported_and_does_not_fail_the_scenario(
+    attachments: list[tuple[str, str]], rows: list[dict[str, Any]] | None, number: int
 ) -> None:
     cluster, session, sql = Cluster([]), Session(rows), Sql(number)
     leftovers.remove(cluster, session, OwnTable(sql, "leader", "probe"), "mine")  # type: ignore[arg-type]
-    assert [name for name, _ in told] == ["Left-overs of dead runs could not be removed"]
+    assert [name for name, _ in attachments] == ["Left-overs of dead runs could not be removed"]
 
 
-def test_rows_of_one_ledger_are_removed_at_the_leader() -> None:
+def test_rows_of_one_ledger_are_removed_on_the_primary() -> None:
     sql: Any = Sql()
     OwnTable(sql, "leader", "probe").forget("run-0a1b2c")
     assert sql.asked == [("leader", ["run-0a1b2c"])]
 
 
-def test_once_is_once() -> None:
+def test_once_is_true_only_the_first_time_for_each_key() -> None:
     once = Once()
     assert [once.first("a"), once.first("a"), once.first("b")] == [True, False, True]
 
 
-@pytest.mark.parametrize(("answers", "told"), [([503, 204], 204), ([503, 503, 503], 503), ([403], 403)])
-def test_a_deletion_that_the_shop_could_not_do_is_asked_for_again(answers, told):
+@pytest.mark.parametrize(("answers", "expected"), [([503, 204], 204), ([503, 503, 503], 503), ([403], 403)])
+def test_a_deletion_is_retried_after_a_503(answers, expected):
     answers = list(answers)
     administrator: Any = SimpleNamespace(send=lambda *_: SimpleNamespace(status=answers.pop(0)))
-    assert (shops.delete(administrator, {"id": "1"}).status, answers) == (told, [])
+    assert (shops.delete(administrator, {"id": "1"}).status, answers) == (expected, [])

@@ -1,4 +1,4 @@
-"""A lost connection neither ends nor blocks the worker; with the shop's own kombu and a real Redis."""
+"""A lost broker connection must not crash or block the worker. These tests use the pinned kombu and a real Redis."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ queue = connection.SimpleQueue(answer + loss)
 queue.put("a job")
 job = queue.get(timeout=10)
 if loss == "collected":
-    job.channel.do_restore = False  # as with a queue that is away: nothing is given back
+    job.channel.do_restore = False  # as if the broker were down, so nothing is requeued
     connection.collect()
 getattr(job, answer)()
 with Connection(address) as other:
@@ -57,20 +57,20 @@ def _listens(port: int) -> bool:
 
 @pytest.fixture(scope="module")
 def worker(tmp_path_factory):
-    """Runs a script to its end, and gives the truth value that it printed last."""
+    """Yield a function that runs a script against Redis, and returns the boolean that it printed last."""
     folder, port = tmp_path_factory.mktemp("queue"), free_port()
     pinned = (HOME / "requirements" / "shop.txt").read_text().splitlines()
     (folder / "packages.txt").write_text("\n".join(line for line in pinned if line.startswith(_PACKAGES)))
     settings = surroundings(folder / "packages.txt")
 
-    def run(script: str, *words: str) -> bool:
-        command = [PYTHON, "-c", script, HOME / "app/shop/jobs/lost_queue.py", f"redis://{HERE}:{port}", *words]
-        ran = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
-        assert ran.returncode == 0, ran.stderr
-        return ran.stdout.split()[-1] == "True"
+    def run(script: str, *arguments: str) -> bool:
+        command = [PYTHON, "-c", script, HOME / "app/shop/jobs/lost_queue.py", f"redis://{HERE}:{port}", *arguments]
+        result = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
+        assert result.returncode == 0, result.stderr
+        return result.stdout.split()[-1] == "True"
 
-    words = ["redis-server", "--bind", HERE, "--port", str(port), "--save", ""]
-    with subprocess.Popen(words, cwd=folder, stdout=subprocess.DEVNULL) as server:
+    arguments = ["redis-server", "--bind", HERE, "--port", str(port), "--save", ""]
+    with subprocess.Popen(arguments, cwd=folder, stdout=subprocess.DEVNULL) as server:
         try:
             until(lambda: _listens(port))
             yield run
@@ -79,12 +79,12 @@ def worker(tmp_path_factory):
 
 
 @pytest.mark.parametrize("answer", ["ack", "reject"])
-def test_the_queue_is_told_while_it_can_be(worker, answer):
+def test_ack_and_reject_reach_a_connected_broker(worker, answer):
     assert not worker(_WORKER, answer, "none")
 
 
 @pytest.mark.parametrize("answer", ["ack", "reject"])
-def test_after_the_loss_of_the_connection_the_job_is_left_to_the_queue(worker, answer):
+def test_a_job_stays_unacknowledged_after_the_connection_is_lost(worker, answer):
     assert worker(_WORKER, answer, "collected")
 
 

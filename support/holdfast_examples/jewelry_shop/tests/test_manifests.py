@@ -1,4 +1,4 @@
-"""What the manifests promise to each other: sizes fit the quota, names lead somewhere, secrets exist."""
+"""Checks that the manifests are consistent: sizes fit the quota, references resolve, and Secrets exist."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ import yaml
 
 HOME = Path(__file__).parents[1]
 WORKLOADS = ("Deployment", "StatefulSet", "Job")
-# What a figure's ending multiplies it by; memory in Mi, CPU in thousandths.
+# Factors by unit suffix. Memory is counted in Mi, and CPU in millicores.
 MEMORY = {"Mi": 1, "Gi": 1024}
-# What may be left of each line of the quota at the largest size, as a share: the suite's own small pods need it.
+# The share of each quota that must stay free at the largest size, for holdfast's own small pods.
 LEFT_AT_LEAST = 0.1
 Object = dict[str, Any]
 
@@ -28,10 +28,13 @@ def _of_kind(*kinds: str) -> list[Object]:
 
 
 def _containers(*workloads: Object) -> list[Object]:
-    found = [workload["spec"]["template"]["spec"]["containers"] for workload in workloads]
-    for further in (one for containers in found for one in containers[1:]):
-        assert {"securityContext", "imagePullPolicy"} <= further.keys(), "the common patches reach the first one only"
-    return [one for containers in found for one in containers]
+    all_containers = []
+    for workload in workloads:
+        containers = workload["spec"]["template"]["spec"]["containers"]
+        for sidecar in containers[1:]:
+            assert {"securityContext", "imagePullPolicy"} <= sidecar.keys(), "the common patches do not reach sidecars"
+        all_containers += containers
+    return all_containers
 
 
 def _cpu(text: str) -> int:
@@ -42,8 +45,8 @@ def _memory(text: str) -> int:
     return int(text[:-2]) * MEMORY[text[-2:]]
 
 
-def _largest(workload: Object) -> int:
-    """Pods of a workload at its largest size, with the one that a release adds."""
+def _max_pods(workload: Object) -> int:
+    """Return a workload's largest number of pods, including the surge pod of a rolling update."""
     if workload["kind"] == "Job":
         return 1
     size: int = workload["spec"]["replicas"]
@@ -54,9 +57,11 @@ def _largest(workload: Object) -> int:
     return size + (1 if rolling else 0)
 
 
-def _need(which: str, what: str) -> int:
-    read = _cpu if what == "cpu" else _memory
-    return sum(_largest(w) * read(c["resources"][which][what]) for w in _of_kind(*WORKLOADS) for c in _containers(w))
+def _total_resources(section: str, resource: str) -> int:
+    read = _cpu if resource == "cpu" else _memory
+    return sum(
+        _max_pods(w) * read(c["resources"][section][resource]) for w in _of_kind(*WORKLOADS) for c in _containers(w)
+    )
 
 
 def test_the_quota_has_room_for_the_largest_size_and_a_tenth_more():
@@ -66,11 +71,11 @@ def test_the_quota_has_room_for_the_largest_size_and_a_tenth_more():
         _memory(w["spec"]["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]) for w in claims
     )
     needs = {
-        "pods": (sum(map(_largest, _of_kind(*WORKLOADS))), int(hard["pods"])),
-        "requests.cpu": (_need("requests", "cpu"), _cpu(hard["requests.cpu"])),
-        "limits.cpu": (_need("limits", "cpu"), _cpu(hard["limits.cpu"])),
-        "requests.memory": (_need("requests", "memory"), _memory(hard["requests.memory"])),
-        "limits.memory": (_need("limits", "memory"), _memory(hard["limits.memory"])),
+        "pods": (sum(map(_max_pods, _of_kind(*WORKLOADS))), int(hard["pods"])),
+        "requests.cpu": (_total_resources("requests", "cpu"), _cpu(hard["requests.cpu"])),
+        "limits.cpu": (_total_resources("limits", "cpu"), _cpu(hard["limits.cpu"])),
+        "requests.memory": (_total_resources("requests", "memory"), _memory(hard["requests.memory"])),
+        "limits.memory": (_total_resources("limits", "memory"), _memory(hard["limits.memory"])),
         "persistentvolumeclaims": (len(claims), int(hard["persistentvolumeclaims"])),
         "requests.storage": (storage, _memory(hard["requests.storage"])),
         "services": (len(_of_kind("Service")), int(hard["services"])),
@@ -78,27 +83,27 @@ def test_the_quota_has_room_for_the_largest_size_and_a_tenth_more():
     assert {line: need for line, (need, allowed) in needs.items() if need > allowed * (1 - LEFT_AT_LEAST)} == {}
 
 
-def test_no_part_has_all_its_instances_on_one_machine_while_there_are_others():
-    """A wish is not enough: both fronts were on one machine when they had had to move, and that was lost next."""
+def test_every_replicated_workload_is_spread_across_nodes():
+    """A soft constraint is not enough: rescheduling can put both proxy pods on the node that is lost next."""
     for workload in _of_kind("Deployment", "StatefulSet"):
         if workload["spec"]["replicas"] > 1:
             (spread,) = workload["spec"]["template"]["spec"]["topologySpreadConstraints"]
             labels = workload["spec"]["template"]["metadata"]["labels"]
             assert spread["labelSelector"]["matchLabels"].items() <= labels.items(), workload["metadata"]["name"]
-            told = {name: value for name, value in spread.items() if name != "labelSelector"}
-            assert told == {
+            constraint = {name: value for name, value in spread.items() if name != "labelSelector"}
+            assert constraint == {
                 "maxSkew": 1,
                 "topologyKey": "kubernetes.io/hostname",
                 "whenUnsatisfiable": "DoNotSchedule",
-                "nodeTaintsPolicy": "Honor",  # a lost machine has a taint: its share is made elsewhere
+                "nodeTaintsPolicy": "Honor",  # a lost node is tainted, so its pods can move to other nodes
             }, workload["metadata"]["name"]
 
 
-def test_every_secret_that_a_pod_takes_is_made_at_delivery():
+def test_every_secret_that_a_pod_uses_is_created_at_deployment():
     made = yaml.safe_load((HOME / "secrets.yaml").read_text())
     patches = yaml.safe_load((HOME / "manifests" / "shop-settings.yaml").read_text())
     member = yaml.safe_load((HOME.parent / "common" / "manifests" / "patroni" / "member.yaml").read_text())
-    places = [one.get("env", []) for one in _containers(member, *_of_kind(*WORKLOADS))]
+    places = [container.get("env", []) for container in _containers(member, *_of_kind(*WORKLOADS))]
     places += [patch["value"] for patch in patches if patch["path"].endswith("/env")]
     taken = {
         (reference["name"], reference["key"])
@@ -107,13 +112,16 @@ def test_every_secret_that_a_pod_takes_is_made_at_delivery():
         if (reference := variable.get("valueFrom", {}).get("secretKeyRef"))
     }
     backup = yaml.safe_load((HOME / "manifests" / "backup-member.yaml").read_text())
-    volumes = [one for w in [backup, *_of_kind(*WORKLOADS)] for one in w["spec"]["template"]["spec"].get("volumes", [])]
-    whole = {one["secret"]["secretName"] for one in volumes if "secret" in one} | {"pgbackrest-restore"}  # the copy's
-    taken |= {(name, key) for name in whole for key in made[name]}
+    volumes = [
+        volume for w in [backup, *_of_kind(*WORKLOADS)] for volume in w["spec"]["template"]["spec"].get("volumes", [])
+    ]
+    # The restored copy mounts pgbackrest-restore.
+    mounted = {volume["secret"]["secretName"] for volume in volumes if "secret" in volume} | {"pgbackrest-restore"}
+    taken |= {(name, key) for name in mounted for key in made[name]}
     assert taken == {(name, key) for name, keys in made.items() for key in keys}
 
 
-def test_delivery_waits_for_every_workload():
+def test_deployment_waits_for_every_workload():
     waited = set(yaml.safe_load((HOME / "delivery.yaml").read_text())["wait_for"])
     assert waited == {f"{w['kind']}/{w['metadata']['name']}" for w in _of_kind(*WORKLOADS)}
 
@@ -123,12 +131,14 @@ def test_every_image_is_built():
     entries = yaml.safe_load((HOME / "images.yaml").read_text())
     entries += [common[name] for entry in entries for name in entry.get("common", [])]
     built = {name for entry in entries for name in entry.get("names", [])}
-    assert {f"docker.io/{one['image']}" for one in _containers(*_of_kind(*WORKLOADS))} <= built
+    assert {f"docker.io/{container['image']}" for container in _containers(*_of_kind(*WORKLOADS))} <= built
 
 
 def test_every_service_policy_and_budget_reaches_a_workload():
     pods = [w["spec"]["template"]["metadata"]["labels"] for w in _of_kind(*WORKLOADS)]
-    pods += [one | {"spilo-role": role} for one in pods if "cluster-name" in one for role in ("master", "replica")]
+    pods += [
+        labels | {"spilo-role": role} for labels in pods if "cluster-name" in labels for role in ("master", "replica")
+    ]
     selectors = [s["spec"]["selector"] for s in _of_kind("Service") if "selector" in s["spec"]]
     selectors += [b["spec"]["selector"]["matchLabels"] for b in _of_kind("PodDisruptionBudget")]
     selectors += [n["spec"]["podSelector"].get("matchLabels", {}) for n in _of_kind("NetworkPolicy")]
@@ -136,15 +146,15 @@ def test_every_service_policy_and_budget_reaches_a_workload():
         assert any(selector.items() <= labels.items() for labels in pods), selector
 
 
-def test_what_a_sabotage_changes_is_there():
-    there = {(d["kind"].lower(), d["metadata"]["name"]) for d in _documents()}
-    there |= {("secret", name) for name in yaml.safe_load((HOME / "secrets.yaml").read_text())}
+def test_every_object_that_a_sabotage_changes_exists():
+    existing = {(d["kind"].lower(), d["metadata"]["name"]) for d in _documents()}
+    existing |= {("secret", name) for name in yaml.safe_load((HOME / "secrets.yaml").read_text())}
     for entry in yaml.safe_load((HOME / "sabotages" / "catalogue.yaml").read_text()):
         for step in entry.get("steps", []):
             if change := step.get("patch") or step.get("delete"):
-                assert (change["kind"], change["name"]) in there, entry["id"]
+                assert (change["kind"], change["name"]) in existing, entry["id"]
         restarted = {tuple(workload.lower().split("/")) for workload in entry.get("restart", [])}
-        assert restarted <= there, entry["id"]
+        assert restarted <= existing, entry["id"]
 
 
 def test_no_manifest_but_the_kustomization_names_the_namespace():

@@ -1,4 +1,4 @@
-"""Once in every period, also on a machine that lets time pass between two lines of a program."""
+"""The aligned schedule is due once in every period, even if a busy node stalls the scheduler."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 _CODE = Path(__file__).parents[1] / "app/shop/jobs/schedule.py"
-PERIOD_S, SECOND = 10, 2  # seconds: as delivered
+PERIOD_S, SECOND = 10, 2  # as deployed
 
 
 @pytest.fixture
@@ -44,6 +44,6 @@ def test_it_is_due_once_in_every_period(schedule, monkeypatch, pauses):
         if is_due:
             last = clock[0]
             sent.append(int(last) // PERIOD_S)
-        clock[0] += min(left, 1.0)  # the scheduler looks every second at the latest
+        clock[0] += min(left, 1.0)  # the scheduler checks at least once a second
     assert sent == sorted(set(sent))
     assert len(sent) == 10

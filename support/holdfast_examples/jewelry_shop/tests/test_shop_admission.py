@@ -1,4 +1,4 @@
-"""Sign-ins and forgeries, and two shops side by side: what is right is accepted, what is wrong is named."""
+"""The checks of tokens and tenant isolation accept correct behaviour, and name what is wrong."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ NOW = datetime(2026, 1, 1, tzinfo=UTC)
 GENUINE = jwt.signed({"user_id": 7, "exp": 2_000_000_000}, KEY)
 
 
-def test_a_sign_in_is_read_and_made() -> None:
+def test_a_token_can_be_decoded_and_signed_again() -> None:
     assert jwt.claims_of(GENUINE) == {"user_id": 7, "exp": 2_000_000_000}
     assert jwt.signed(jwt.claims_of(GENUINE), KEY) == GENUINE
     with pytest.raises(Unknown, match="is not a JWT"):
@@ -41,7 +41,7 @@ def test_no_forgery_is_genuine(name: str) -> None:
     assert claims["user_id"] == 7
 
 
-def test_an_expired_sign_in_is_wrong_in_nothing_else() -> None:
+def test_an_expired_token_is_otherwise_valid() -> None:
     expired = jwt.expired(GENUINE, KEY, NOW)
     claims = jwt.claims_of(expired)
     assert jwt.signed(claims, KEY) == expired
@@ -63,14 +63,17 @@ def everywhere(*uses: authentication.Honoured, missing: str = "") -> authenticat
     [
         (
             everywhere(BOTH[0], replace(BOTH[1], answer=NO, recognised=False), missing="DJANGO_SECRET_KEY"),
-            "DJANGO_SECRET_KEY missing: sign-ins are valid on one instance only; made at a, used at b: answered 401",
+            "DJANGO_SECRET_KEY missing: sign-ins are valid on one instance only; a token from a got 401 at b",
         ),
-        (everywhere(BOTH[0], replace(BOTH[1], answer=NO, recognised=False)), "valid on one instance only; made at a"),
-        (everywhere(replace(BOTH[0], answer=NO, recognised=False)), "sign-ins are not honoured"),
-        (everywhere(replace(BOTH[1], recognised=False)), "used at b: answered 200"),
+        (
+            everywhere(BOTH[0], replace(BOTH[1], answer=NO, recognised=False)),
+            "valid on one instance only; a token from a",
+        ),
+        (everywhere(replace(BOTH[0], answer=NO, recognised=False)), "a pod does not accept even its own tokens"),
+        (everywhere(replace(BOTH[1], recognised=False)), "got 200 at b"),
     ],
 )
-def test_an_instance_that_does_not_honour_a_sign_in_is_named(seen: Any, words: str) -> None:
+def test_a_pod_that_rejects_a_valid_token_is_named(seen: Any, words: str) -> None:
     assert authentication.are_valid_everywhere().matches(everywhere())
     assert words in mismatch(authentication.are_valid_everywhere(), seen)
 
@@ -83,14 +86,14 @@ ITEM = {"tenant_id": "s", "branch_id": "b", "category_id": "c"}
     [
         ({"branch": "b"}, ["item stored with a branch of another shop"]),
         ({"category": "c"}, ["item stored with a category of another shop"]),
-        ({"branch": "other"}, ["the refused piece is stored"]),
+        ({"branch": "other"}, ["the item is stored, although it should have been rejected"]),
     ],
 )
-def test_a_piece_that_was_attached_is_named(foreign: dict[str, str], words: list[str]) -> None:
+def test_an_item_stored_with_another_shops_reference_is_reported(foreign: dict[str, str], words: list[str]) -> None:
     assert attaching.stored(ITEM, foreign) == words
 
 
-def test_a_piece_of_another_shop_that_was_changed_is_named() -> None:
+def test_a_change_to_another_shops_item_is_reported() -> None:
     before = {"piece": [{"quantity": 1}], "lines": []}
     assert isolation.changed(before, before) == []
     assert isolation.changed(before, {**before, "piece": []}) == ["piece of another shop changed"]
@@ -117,15 +120,15 @@ def calls(*answers: HttpResponse) -> suspension.CallsEverywhere:
 )
 def test_a_suspended_shop_that_is_served_is_named(answer: HttpResponse, words: str) -> None:
     reason = REASONS["the shop is suspended"]
-    refused, served = (suspension.PlacedAnswer("django-a", one) for one in (SUSPENDED, answer))
+    refused, served = (suspension.PlacedAnswer("django-a", response) for response in (SUSPENDED, answer))
     assert suspension.tried("Goldregen", refused).complaints(reason) == []
     assert words in suspension.tried("Goldregen", served).complaints(reason)[0]
 
 
-def test_a_neighbour_that_is_not_served_is_named() -> None:
+def test_an_active_shop_that_is_rejected_is_reported() -> None:
     assert suspension.are_all_served().matches(calls(SALE))
-    assert "django-a answered 403" in mismatch(suspension.are_all_served(), calls(SALE, SUSPENDED))
-    assert "nobody called" in mismatch(suspension.are_all_served(), calls())
+    assert "django-a returned 403" in mismatch(suspension.are_all_served(), calls(SALE, SUSPENDED))
+    assert "no request was sent" in mismatch(suspension.are_all_served(), calls())
 
 
 OWN = "11111111-1111-4111-8111-111111111111"
@@ -136,10 +139,11 @@ THEIRS = tenants.Belongings(frozenset({OTHER}), frozenset({2}), frozenset({"RING
 
 
 def heard(text: str, path: str = "/api/sales/") -> tenants.SideBySide:
+    """Return one tenant's responses: two correct ones, and a third with this body."""
     answers = [HttpResponse("GET", "/api/sales/", 200, f'{{"id": "{OWN}"}}')] * 2 + [
         HttpResponse("GET", path, 200, text)
     ]
-    return tenants.SideBySide([tenants.TenantAnswers("Goldregen", answers, MINE, THEIRS, side_by_side._FORM)])
+    return tenants.SideBySide([tenants.TenantAnswers("Goldregen", answers, MINE, THEIRS, side_by_side._LAYOUT)])
 
 
 @pytest.mark.parametrize(
@@ -147,35 +151,35 @@ def heard(text: str, path: str = "/api/sales/") -> tenants.SideBySide:
     [
         (
             heard(f'{{"id": "{OTHER}"}}', "/api/pos/search/products/?q=RING"),
-            f"cached search answer of another shop: Goldregen got 1 of 3, such as the id {OTHER}",
+            f"Goldregen got cached search results of another shop in 1 of 3 responses, such as the id {OTHER}",
         ),
-        (heard(f'{{"id": "{OTHER}"}}'), "answer with rows of another shop: Goldregen got 1 of 3"),
+        (heard(f'{{"id": "{OTHER}"}}'), "Goldregen got rows of another shop in 1 of 3"),
         (heard(f'{{"id": "{OWN}", "content": "RING-theirs"}}'), 'such as "RING-theirs"'),
-        (heard(f'{{"results": [{{"id": "{OWN}", "employee": 2}}]}}'), "such as person 2"),
-        (heard('{"results": []}'), "1 answers without anything of its own"),
+        (heard(f'{{"results": [{{"id": "{OWN}", "employee": 2}}]}}'), "such as user 2"),
+        (heard('{"results": []}'), "1 responses without any of its own data"),
     ],
 )
-def test_an_answer_of_the_neighbour_is_named(seen: Any, words: str) -> None:
+def test_a_response_with_another_shops_data_is_reported(seen: Any, words: str) -> None:
     matcher = tenants.carry_only_their_own(3)
     assert matcher.matches(heard(f'{{"id": "{OWN}", "employee": 1}}'))
     assert words in mismatch(matcher, seen)
 
 
 @pytest.mark.parametrize("text", [f'{{"item": "{OTHER}"}}', '{"detail": "only 1 of RING-theirs"}', '{"employee": 2}'])
-def test_a_refusal_that_tells_of_the_neighbour_is_named(text: str) -> None:
+def test_an_error_response_that_leaks_another_shops_data_is_reported(text: str) -> None:
     good = heard(f'{{"id": "{OWN}"}}').tenants[0]
-    refused = [replace(good.answers[0], status=400, text=said) for said in ('{"request_id": "' + STRANGE + '"}', text)]
+    refused = [replace(good.answers[0], status=400, text=body) for body in ('{"request_id": "' + STRANGE + '"}', text)]
     matcher = tenants.carry_only_their_own(3)
     assert matcher.matches(tenants.SideBySide([replace(good, answers=[*good.answers, refused[0]])]))
     leaking = tenants.SideBySide([replace(good, answers=[*good.answers, refused[1]])])
-    assert "answer with rows of another shop: Goldregen got 1 of 4" in mismatch(matcher, leaking)
+    assert "Goldregen got rows of another shop in 1 of 4" in mismatch(matcher, leaking)
 
 
-def test_too_few_answers_are_unknown() -> None:
-    with pytest.raises(Unknown, match="at least 4 each"):
+def test_too_few_responses_are_inconclusive() -> None:
+    with pytest.raises(Unknown, match="each tenant needs at least 4"):
         tenants.carry_only_their_own(4).matches(heard(f'{{"id": "{OWN}"}}'))
     with pytest.raises(Unknown):
         tenants.carry_only_their_own(1).matches(tenants.SideBySide([]))
-    refused = tenants.TenantAnswers("G", [HttpResponse("GET", "/x", 503, "{}")] * 5, MINE, THEIRS, side_by_side._FORM)
+    refused = tenants.TenantAnswers("G", [HttpResponse("GET", "/x", 503, "{}")] * 5, MINE, THEIRS, side_by_side._LAYOUT)
     with pytest.raises(Unknown):
         tenants.carry_only_their_own(4).matches(tenants.SideBySide([refused]))

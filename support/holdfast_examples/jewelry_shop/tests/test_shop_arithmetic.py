@@ -1,4 +1,4 @@
-"""The arithmetic of a sale, by the check values of the contract."""
+"""Checks the application's sale arithmetic against known values."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Background work as it is judged: each way of being wrong is refused in the promised words."""
+"""The matchers for background jobs accept correct results, and give the right message for each wrong one."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from holdfast_examples.jewelry_shop.binding.sales import receipts
 DONE = valuations.Progress("DONE", "worker-a", 2, 12, 12, Decimal("100.00"))
 RUNNING = replace(DONE, status="RUNNING", deliveries=1, done=3, total=None)
 QUEUED = replace(RUNNING, status="QUEUED", worker="", done=0)
-TOLD = finished.LoggedValuation("worker-a", ["job_started", "job_finished"])
+LOGGED = finished.LoggedValuation("worker-a", ["job_started", "job_finished"])
 ONE, TWO = Decimal("10.00"), Decimal("20.00")
 LINES = valuations.ValuationLines({"a": ONE, "b": TWO}, [("a", ONE), ("b", TWO)])
 LOST = Pod("worker-a", "u", "10.0.0.1", "n", True, "r", {}, 0, False, "")
@@ -62,16 +62,16 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
             (QUEUED, "still QUEUED: no background worker has begun it"),
             (RUNNING, "the valuation is RUNNING: worker-a has done 3 of 12 steps"),
             (replace(DONE, status="FAILED"), "is FAILED"),
-            (replace(DONE, total=Decimal("99.99")), "the sum is 99.99 instead of 100.00"),
-            (replace(DONE, done=11, of=11), "11 of 12 kinds"),
+            (replace(DONE, total=Decimal("99.99")), "the valuation's total is 99.99 instead of 100.00"),
+            (replace(DONE, done=11, of=11), "11 of 12 items"),
         ],
     ),
-    "told": lambda: (
+    "logged": lambda: (
         finished.tells_of_it(),
-        TOLD,
+        LOGGED,
         [
-            (replace(TOLD, events=["job_started"]), "lacks job_finished"),
-            (replace(TOLD, events=[]), "lacks job_started"),
+            (replace(LOGGED, events=["job_started"]), "lacks job_finished"),
+            (replace(LOGGED, events=[]), "lacks job_started"),
         ],
     ),
     "lines": lambda: (
@@ -82,10 +82,10 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
                 replace(LINES, stored=[("a", ONE), ("a", ONE), ("b", TWO)]),
                 "steps executed twice after redelivery: 1 of 2",
             ),
-            (replace(LINES, stored=[("a", ONE)]), "1 of 2 kinds have not been valued"),
-            (replace(LINES, stored=[("a", ONE), ("b", ONE)]), "1 kinds have a wrong worth"),
-            (replace(LINES, stored=[*LINES.stored, ("c", ONE)]), "1 lines are about something else"),
-            (replace(LINES, stored=[]), "2 of 2 kinds"),
+            (replace(LINES, stored=[("a", ONE)]), "1 of 2 items have not been valued"),
+            (replace(LINES, stored=[("a", ONE), ("b", ONE)]), "1 items were valued at a wrong amount"),
+            (replace(LINES, stored=[*LINES.stored, ("c", ONE)]), "1 items that the scenario did not create"),
+            (replace(LINES, stored=[]), "2 of 2 items"),
         ],
     ),
     "finished by another": lambda: (
@@ -96,11 +96,11 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
             (replace(AFTER, progress=replace(RUNNING, deliveries=2)), "worker-a has done 3 of 12 steps"),
             (
                 replace(AFTER, progress=replace(DONE, total=ONE), causes=["steps executed twice after redelivery"]),
-                "steps executed twice after redelivery; the sum is 10.00 instead of 100.00",
+                "steps executed twice after redelivery; the valuation's total is 10.00 instead of 100.00",
             ),
-            (replace(AFTER, progress=DONE), "worker-a, which is gone, has finished it"),
-            (replace(AFTER, workers=["worker-c"]), '"worker-b" is no background worker'),
-            (replace(AFTER, progress=replace(AFTER.progress, deliveries=1)), "nobody has taken the work up again"),
+            (replace(AFTER, progress=DONE), "worker-a finished the job, but that pod was killed"),
+            (replace(AFTER, workers=["worker-c"]), '"worker-b", which is not a background worker'),
+            (replace(AFTER, progress=replace(AFTER.progress, deliveries=1)), "finished without a redelivery"),
         ],
     ),
     "finished by any": lambda: (
@@ -113,7 +113,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         finished.Outcome(DONE, ["worker-a"]),
         [
             (finished.Outcome(RUNNING, ["worker-a"]), "the valuation is RUNNING"),
-            (finished.Outcome(DONE, ["worker-b"]), '"worker-a" is no background worker'),
+            (finished.Outcome(DONE, ["worker-b"]), '"worker-a", which is not a background worker'),
         ],
     ),
     "receipts": lambda: (
@@ -141,11 +141,11 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         receipts.add_up_to_the_day(),
         SLIPS,
         [
-            (slips(total="825.01"), "the day's total of 2026-01-01 is 825.00, its sales sum up to 825.01"),
-            (replace(SLIPS, days={}), "no day to look at"),
+            (slips(total="825.01"), "the reported total for 2026-01-01 is 825.00, but its sales add up to 825.01"),
+            (replace(SLIPS, days={}), "no daily report to check"),
             (
                 replace(SLIPS, days={"2026-01-01": {"total": "825.00", "sales": 1, "receipts": 0}}),
-                "counts 0 receipts, 1 are stored",
+                "counts 0 receipts instead of 1",
             ),
         ],
     ),
@@ -154,8 +154,8 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         PRICE,
         [
             (replace(PRICE, age=20.1), "the gold price is 20 s old"),
-            (replace(PRICE, answer="the shop knows no gold price"), "no gold price"),
-            (replace(PRICE, age=-1.0), "has not begun"),
+            (replace(PRICE, answer="the shop has no gold price"), "no gold price"),
+            (replace(PRICE, age=-1.0), "is dated in the future"),
             (replace(PRICE, period="2026-01-01T00:00:00Z"), "has not been refreshed since"),
             (replace(PRICE, age=99.0, causes=["scheduler celery-beat has 0 of 1 replicas"]), "0 of 1 replicas"),
         ],
@@ -164,13 +164,16 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         gold_price.are_executed_once(10),
         PERIODS,
         [
-            (replace(PERIODS, stored={**PERIODS.stored, START: 2}), "periods executed twice: 00:00:00"),
+            (replace(PERIODS, stored={**PERIODS.stored, START: 2}), "ran twice for the periods at 00:00:00"),
             (
                 replace(PERIODS, stored={**PERIODS.stored, START: 2}, schedulers=2),
-                "two schedulers: periods executed twice",
+                "two schedulers: the price update ran twice",
             ),
             (replace(PERIODS, stored=dict.fromkeys(DUE[1:], 1)), "1 of 5 periods have no price: 00:00:00"),
-            (replace(PERIODS, stored={**PERIODS.stored, START + timedelta(seconds=5): 1}), "prices of no whole period"),
+            (
+                replace(PERIODS, stored={**PERIODS.stored, START + timedelta(seconds=5): 1}),
+                "not aligned to the start of a period",
+            ),
         ],
     ),
     "periods with a loss": lambda: (
@@ -196,34 +199,34 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         jobs.go_on(15),
         MEANWHILE,
         [
-            (replace(MEANWHILE, jobs=[JOBS[0], *JOBS[3:]]), "the others finished nothing for 30.0 s"),
+            (replace(MEANWHILE, jobs=[JOBS[0], *JOBS[3:]]), "the other workers finished nothing for 30.0 s"),
             (replace(MEANWHILE, jobs=[*JOBS, replace(JOBS[0], done=False)]), "1 of 6 jobs are not done"),
             (
                 replace(MEANWHILE, jobs=[*JOBS, replace(JOBS[0], lines=3)]),
-                "1 jobs have too few or too many lines",
+                "1 jobs skipped or repeated a step",
             ),
             (replace(MEANWHILE, accepted=6), "1 accepted jobs are not stored"),
-            (replace(MEANWHILE, hanging="worker-b"), "the others finished nothing for 50.0 s"),
+            (replace(MEANWHILE, hanging="worker-b"), "the other workers finished nothing for 50.0 s"),
         ],
     ),
 }
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_what_is_promised_is_accepted(name: str) -> None:
+def test_matcher_accepts_a_correct_value(name: str) -> None:
     matcher, good, _ = CASES[name]()
     assert matcher.matches(good), mismatch(matcher, good)
 
 
 @pytest.mark.parametrize(("name", "index"), [(name, index) for name in CASES for index in range(len(CASES[name]()[2]))])
-def test_what_is_broken_is_refused_with_its_cause(name: str, index: int) -> None:
+def test_matcher_rejects_a_wrong_value_and_names_the_cause(name: str, index: int) -> None:
     matcher, _, bad = CASES[name]()
     value, words = bad[index]
     assert not matcher.matches(value)
     assert words in mismatch(matcher, value)
 
 
-def test_too_few_periods_say_nothing() -> None:
+def test_too_few_periods_are_inconclusive() -> None:
     with pytest.raises(Unknown, match="only 2 periods"):
         gold_price.are_executed_once(10).matches(replace(PERIODS, due=DUE[:2]))
 
@@ -235,7 +238,7 @@ def test_only_periods_that_began_and_ended_in_the_window_are_due() -> None:
     assert gold_price.whole_periods(since, since, 10) == []
 
 
-def test_the_working_process_is_the_one_with_this_work() -> None:
+def test_the_pid_is_found_by_pod_and_job() -> None:
     active = {"celery@w1": [{"args": ["j2"], "worker_pid": 7}], "celery@w2": [{"args": ["j1", "t"], "worker_pid": 9}]}
     assert lost_worker.working_process(active, "w2", "j1") == 9
     for pod, job in (("w1", "j1"), ("w2", "j2"), ("w3", "j1")):
@@ -243,6 +246,6 @@ def test_the_working_process_is_the_one_with_this_work() -> None:
             lost_worker.working_process(active, pod, job)
 
 
-def test_events_of_one_work_are_read_from_a_journal() -> None:
+def test_the_events_of_one_job_are_read_from_a_log() -> None:
     text = '{"event": "job_started", "job_id": "j1"}\nnoise j1\n{"event": "request", "path": "/j1"}\n{"event": "x"}\n'
     assert finished.events_of(text, "j1") == ["job_started"]

@@ -1,4 +1,4 @@
-"""A connection that its server has ended takes the idle ones of its pool with it."""
+"""When the server ends a database connection, the pool must replace its other connections too."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ BAD, OK = psycopg.pq.ConnStatus.BAD, psycopg.pq.ConnStatus.OK
 
 
 @pytest.mark.parametrize(("status", "drained"), [(BAD, 1), (OK, 0)])
-def test_the_neighbours_of_a_lost_connection_are_replaced(failing, status, drained):
+def test_the_pool_is_drained_when_a_connection_is_lost(failing, status, drained):
     made = failing(LOST, status)
     made._pool = Pool()
     with pytest.raises(psycopg.OperationalError):
@@ -75,14 +75,14 @@ def test_the_neighbours_of_a_lost_connection_are_replaced(failing, status, drain
     assert made._pool.drained == drained
 
 
-def test_a_connection_of_no_pool_is_only_lost(failing):
+def test_a_lost_connection_without_a_pool_just_raises(failing):
     with pytest.raises(psycopg.OperationalError):
         failing(LOST, BAD).wait(iter(()))
 
 
 @pytest.mark.parametrize("switches", [set(), {"keep_blocked_connections"}])
 @pytest.mark.parametrize("refusal", [psycopg.errors.LockNotAvailable, psycopg.errors.QueryCanceled])
-def test_who_has_waited_in_vain_looks_for_the_leader_anew(failing, monkeypatch, switched, switches, refusal):
+def test_a_lock_or_statement_timeout_forces_a_reconnect(failing, monkeypatch, switched, switches, refusal):
     closed = []
 
     def close(self):

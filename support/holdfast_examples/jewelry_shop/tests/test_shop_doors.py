@@ -1,4 +1,4 @@
-"""The shop without what only the example has: its profile, its rate limits, and checks that can still fail."""
+"""Testing a shop without the example's optional features: its profile, its rate limits, and the fallback checks."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ def answer(status: int, body: Any, path: str = SALE) -> HttpResponse:
     return HttpResponse("POST", path, status, body if isinstance(body, str) else json.dumps(body))
 
 
-class Told:
-    """A way, or a database, that gives these answers in turn."""
+class Scripted:
+    """A fake HTTP client or database that returns the given results in turn."""
 
     def __init__(self, *answers: Any) -> None:
         self._answers = iter(answers)
@@ -54,14 +54,14 @@ class NoWait:
         del seconds
 
 
-def test_so_many_promises_need_a_door() -> None:
+def test_which_promises_need_an_optional_feature() -> None:
     whole, in_part, none = promises_by_reach(published("jewelry-shop"))
     numbers = "104 304 305 401 402 403 404 405 510 606 608 701 703 804 852 853 854 951 1004 1101 1151"
     assert none == {f"JS-{number}" for number in numbers.split()}
     assert (len(whole), in_part) == (50, {"JS-202", "JS-251", "JS-601", "JS-1053"})
 
 
-def test_the_published_profile_shuts_every_door_and_the_example_none() -> None:
+def test_the_published_profile_disables_every_optional_feature_and_the_example_none() -> None:
     doors = [name for name, field in Own.model_fields.items() if field.annotation is bool]
     assert [door for door in doors if OWN[door] or not load_profile("jewelry-shop").own[door]] == []
 
@@ -70,12 +70,12 @@ def test_the_published_profile_shuts_every_door_and_the_example_none() -> None:
     ("change", "words"),
     [
         ({"platform_api": True}, "add `platform_api: false`"),
-        ({"platform_api": True, "open_shop": []}, "name the `platform_admin`"),
+        ({"platform_api": True, "open_shop": []}, "set `platform_admin`"),
         ({"open_shop": []}, "give either"),
         ({"shops": [{"owner": {"user": "anna", "secret": "a/b"}}]}, "give either"),
     ],
 )
-def test_a_profile_names_exactly_one_way_to_a_shop(change: dict[str, Any], words: str) -> None:
+def test_a_profile_names_exactly_one_source_of_shops(change: dict[str, Any], words: str) -> None:
     with pytest.raises(ValidationError, match=words):
         Own.model_validate(OWN | change)
 
@@ -83,31 +83,31 @@ def test_a_profile_names_exactly_one_way_to_a_shop(change: dict[str, Any], words
 @pytest.mark.parametrize("limited", [answer(429, {}), answer(403, {}, SIGN_IN), answer(503, "<html>nginx</html>")])
 def test_a_rate_limit_is_waited_out_and_skips_when_it_lasts(limited: HttpResponse) -> None:
     patience = Patience(NoWait())
-    assert patience.ask(Told(limited, limited, answer(201, {})).send).status == 201
+    assert patience.ask(Scripted(limited, limited, answer(201, {})).send).status == 201
     assert patience.waited >= 2
-    with pytest.raises(Skipped, match="a rate limit of the shop"):
+    with pytest.raises(Skipped, match="the shop's rate limit"):
         patience.ask(lambda: limited)
 
 
 def test_a_limit_by_the_hour_is_not_waited_for() -> None:
     with pytest.raises(Skipped):
-        Patience(NoWait()).ask(Told(answer(429, {"rate_limit": "20/h"})).send)
+        Patience(NoWait()).ask(Scripted(answer(429, {"rate_limit": "20/h"})).send)
 
 
 @pytest.mark.parametrize("refused", [answer(403, {}), answer(503, {"error": "busy"}), answer(502, "<html></html>")])
-def test_any_other_refusal_is_judged(refused: HttpResponse) -> None:
-    assert Patience(NoWait()).ask(Told(refused).send) is refused
+def test_other_errors_are_not_retried(refused: HttpResponse) -> None:
+    assert Patience(NoWait()).ask(Scripted(refused).send) is refused
 
 
 @pytest.mark.parametrize("signed_in", [answer(401, {}), answer(200, {"mfa_required": True})])
 def test_a_wrong_account_is_a_mistake_of_the_profile(signed_in: HttpResponse) -> None:
     with pytest.raises(Unknown, match=r"Correct own\.shops"):
-        other_shops.move_in(Told(signed_in), ANNA, ANNA, "slug", "Goldregen")
+        other_shops.move_in(Scripted(signed_in), ANNA, ANNA, "slug", "Goldregen")
 
 
-def test_a_piece_confirmed_without_its_id_must_be_in_the_list() -> None:
+def test_an_item_confirmed_without_its_id_must_be_in_the_list() -> None:
     def id_among(*rows: dict[str, str]) -> str:
-        owner = Session(Told(answer(200, {"results": rows})), "token")
+        owner = Session(Scripted(answer(200, {"results": rows})), "token")
         return Store(SHOP, owner, owner).id_of({"sku": "RING-1"}, answer(201, {}))
 
     assert id_among({"sku": "RING-11", "id": "a"}, {"sku": "RING-1", "id": "b"}) == "b"
@@ -116,22 +116,24 @@ def test_a_piece_confirmed_without_its_id_must_be_in_the_list() -> None:
 
 
 def test_without_a_history_the_stock_is_recomputed_from_what_was_confirmed() -> None:
-    owner, piece = Session(Told(*[answer(200, {})] * 3), "token"), Piece("r", "RING-1", {"quantity": 10}, {})
+    owner, piece = Session(Scripted(*[answer(200, {})] * 3), "token"), Piece("r", "RING-1", {"quantity": 10}, {})
     store = Store(SHOP, owner, owner, [piece], [answer(201, {"items": [{"inventory_item": "r", "quantity": 3}]})])
     for kind, quantity in (("ADD", 5), ("SET", 30), ("DEDUCT", 2)):
         store.correct(piece, kind, quantity)
 
     def complaints(quantity: int) -> Sequence[str]:
         shops = dict.fromkeys(("tenant_id", "branch_shop", "category_shop"), "t")
-        truth: Any = Told([{"id": "r", "sku": "RING-1", "quantity": quantity, "sold": 3, **shops}], [], [])
+        truth: Any = Scripted([{"id": "r", "sku": "RING-1", "quantity": quantity, "sold": 3, **shops}], [], [])
         return books.adds_up().complaints(books.read_books_of(truth, "slug", "t", store.stocked))
 
     assert not complaints(28)
     assert "stock unchanged after a confirmed sale" in complaints(31)[0]
 
 
-def plain_pages(ready: int, detailed: int, **unwell: str) -> health_pages.HealthPages:
-    checks: dict[str, Any] = {name: {"status": unwell.get(name, "healthy")} for name in ("database", "cache", "celery")}
+def plain_pages(ready: int, detailed: int, **unhealthy: str) -> health_pages.HealthPages:
+    checks: dict[str, Any] = {
+        name: {"status": unhealthy.get(name, "healthy")} for name in ("database", "cache", "celery")
+    }
     checks["celery"]["workers"] = ["celery@worker-a"]
     answers = {path: answer(200, {}, path) for path in ("/health/", "/health/live/", "/health/startup/")}
     answers["/health/ready/"] = answer(ready, {}, "/health/ready/")
@@ -145,23 +147,25 @@ def plain_pages(ready: int, detailed: int, **unwell: str) -> health_pages.Health
         (plain_pages(200, 200), "", ""),
         (plain_pages(503, 503, database="unhealthy"), "database", ""),
         (plain_pages(200, 503, cache="unhealthy", celery="warning"), "cache", ""),
-        (plain_pages(200, 503, database="unhealthy"), "database", "/health/ready/ was answered 200"),
-        (plain_pages(200, 200, celery="warning"), "background worker", "/health/detailed/ was answered 200"),
-        (plain_pages(200, 503, celery="warning"), "cache", "the cache is away and called healthy"),
-        (plain_pages(200, 200, cache="unhealthy"), "", "the cache is called unhealthy"),
+        (plain_pages(200, 503, database="unhealthy"), "database", "/health/ready/ returned 200"),
+        (plain_pages(200, 200, celery="warning"), "background worker", "/health/detailed/ returned 200"),
+        (plain_pages(200, 503, celery="warning"), "cache", "the cache is down, but reported as healthy"),
+        (plain_pages(200, 200, cache="unhealthy"), "", "the cache is reported as unhealthy"),
         (replace(plain_pages(200, 200), workers=["worker-b"]), "", "names the workers"),
     ],
 )
-def test_plain_health_pages_must_tell_the_truth(pages: health_pages.HealthPages, missing: str, words: str) -> None:
-    found = "; ".join(health_pages.tells_the_truth(missing=missing).complaints(pages))
-    assert words in found
-    assert bool(found) == bool(words)
+def test_basic_health_pages_must_report_the_real_state(
+    pages: health_pages.HealthPages, missing: str, words: str
+) -> None:
+    problems = "; ".join(health_pages.tells_the_truth(missing=missing).complaints(pages))
+    assert words in problems
+    assert bool(problems) == bool(words)
 
 
 def test_what_a_released_profile_left_out_is_still_skipped(tmp_path: Path) -> None:
     whole = yaml.safe_load(file_of("jewelry-shop").read_text())
     released = ("drafts", "jobs", "receipts", "gold_price", "export", "web_sign_in")
-    whole["own"] = {key: one for key, one in whole["own"].items() if key not in released}
+    whole["own"] = {key: value for key, value in whole["own"].items() if key not in released}
     (file := tmp_path / "mine.yaml").write_text(yaml.safe_dump(whole))
     profile = load_profile(str(file))
     assert [key for key in released if not profile.lacking(f"own.{key}")] == []

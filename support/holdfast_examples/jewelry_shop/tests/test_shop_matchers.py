@@ -1,4 +1,4 @@
-"""Every matcher of the shop accepts what is promised, refuses what is broken, and says why in the promised words."""
+"""Each of the shop's matchers accepts correct values, and gives the right message for each wrong one."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ FOLLOW = following.Follow("django-a", True, 1.5)
 
 
 class Case:
-    """A matcher, something it accepts, and things it refuses, each with words of the mismatch."""
+    """A matcher, a value that it accepts, and values that it rejects, each with a part of the expected message."""
 
     def __init__(self, matcher: ComplaintMatcher[Any], good: Any, *bad: tuple[Any, str]) -> None:
         self.matcher, self.good, self.bad = matcher, good, bad
@@ -130,10 +130,10 @@ CASES: dict[str, Callable[[], Case]] = {
         (books_of(sale={"total": "824.99"}), "750.00 - 0.00 + 75.00 is not 824.99"),
         (books_of(sale={"tax": "75.01", "total": "825.01"}), "tax 75.01 is not 10 %"),
         (books_of(sale={"lines": "749.00"}), "lines add up to 749.00"),
-        (books_of(sale={"sale_number": "17"}), "17 is no number of a sale"),
-        (replace(BOOKS, sales=[SALE, SALE]), "was given 2 times"),
-        (books_of(line={"subtotal": "1.00"}), "is 1.00 instead of 750.00"),
-        (books_of(line={"item_shop": "other"}), "without its sale and goods in the same shop"),
+        (books_of(sale={"sale_number": "17"}), "17 is not a valid sale number"),
+        (replace(BOOKS, sales=[SALE, SALE]), "was assigned 2 times"),
+        (books_of(line={"subtotal": "1.00"}), "costs 1.00 instead of 750.00"),
+        (books_of(line={"item_shop": "other"}), "does not belong to the same shop as its sale and its item"),
         (books_of(item={"branch_shop": "other"}), "branch or category of another shop"),
     ),
     "all books": lambda: Case(
@@ -160,12 +160,12 @@ CASES: dict[str, Callable[[], Case]] = {
             "rows of another shop were returned: Goldregen saw 1",
         ),
         (isolation.Sights([replace(LOOK, seen=frozenset("a"))]), "does not see 1 of its own"),
-        (isolation.Sights([replace(LOOK, seen=frozenset(), own=frozenset())]), "nothing was stored"),
+        (isolation.Sights([replace(LOOK, seen=frozenset(), own=frozenset())]), "has no stored rows"),
     ),
     "access rules": lambda: Case(
         isolation.protect_every_table(),
         isolation.RowSecurity([FENCE], "jewelry_app", [RIGHTS]),
-        (isolation.RowSecurity([FENCE | {"forced": False}], "jewelry_app", [RIGHTS]), "sales is not fenced"),
+        (isolation.RowSecurity([FENCE | {"forced": False}], "jewelry_app", [RIGHTS]), "sales is not protected"),
         (isolation.RowSecurity([FENCE | {"all_policies": 2}], "jewelry_app", [RIGHTS]), "2 policies"),
         (isolation.RowSecurity([FENCE], "jewelry_owner", [RIGHTS]), "belongs to the application's own role"),
         (isolation.RowSecurity([FENCE], "jewelry_app", [RIGHTS | {"superuser": True}]), "is superuser"),
@@ -272,10 +272,10 @@ CASES: dict[str, Callable[[], Case]] = {
     "following": lambda: Case(
         following.all_follow_within(10),
         following.Followed([FOLLOW]),
-        (following.Followed([replace(FOLLOW, seconds=None, told="read-only")]), "confirm no write"),
+        (following.Followed([replace(FOLLOW, seconds=None, told="read-only")]), "pods cannot write"),
         (following.Followed([replace(FOLLOW, seconds=11.0)]), "wrote 11.0 s after"),
         (following.Followed([replace(FOLLOW, same_life=False)]), "django-a was restarted"),
-        (following.Followed([]), "no instance"),
+        (following.Followed([]), "no pods"),
     ),
     "turned away": lambda: Case(
         served.turned_away_at_most(1.0),
@@ -299,7 +299,7 @@ CASES: dict[str, Callable[[], Case]] = {
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_what_is_promised_is_accepted(name: str) -> None:
+def test_matcher_accepts_a_correct_value(name: str) -> None:
     case = CASES[name]()
     assert case.matcher.matches(case.good), mismatch(case.matcher, case.good)
 
@@ -307,7 +307,7 @@ def test_what_is_promised_is_accepted(name: str) -> None:
 @pytest.mark.parametrize(
     ("name", "index"), [(name, index) for name in CASES for index in range(len(CASES[name]().bad))]
 )
-def test_what_is_broken_is_refused_with_its_cause(name: str, index: int) -> None:
+def test_matcher_rejects_a_wrong_value_and_names_the_cause(name: str, index: int) -> None:
     case = CASES[name]()
     value, words = case.bad[index]
     assert not case.matcher.matches(value)
@@ -315,23 +315,23 @@ def test_what_is_broken_is_refused_with_its_cause(name: str, index: int) -> None
 
 
 @pytest.mark.parametrize("kind", ["unknown", "inconclusive", "invalid"])
-def test_a_measurement_that_says_nothing_is_never_a_verdict(kind: Any) -> None:
+def test_an_inconclusive_measurement_neither_passes_nor_fails(kind: Any) -> None:
     with pytest.raises(Unknown):
         keeps_the_promise("x").matches(Judged(Verdict(kind, "only 12 of 200")))
 
 
-def test_too_few_confirmed_writes_are_unknown() -> None:
+def test_too_few_confirmed_writes_are_inconclusive() -> None:
     few = replace(LEDGER, confirmed=210, confirmed_before=190)
     with pytest.raises(Unknown):
         ledger.keeps_every_confirmed_write(1).matches(ledger.ReadBack([few]))
 
 
-def test_a_ledger_that_was_read_at_too_few_places_is_unknown() -> None:
+def test_a_ledger_read_from_too_few_members_is_inconclusive() -> None:
     with pytest.raises(Unknown, match="1 places instead of 3"):
         ledger.keeps_every_confirmed_write(3).matches(ledger.ReadBack([LEDGER]))
 
 
-def test_too_few_requests_are_unknown() -> None:
+def test_too_few_requests_are_inconclusive() -> None:
     with pytest.raises(Unknown):
         served.turned_away_at_most(1.0).matches(replace(SERVED, requests=2999))
     with pytest.raises(Unknown, match="none was sent"):
@@ -340,7 +340,7 @@ def test_too_few_requests_are_unknown() -> None:
         served.were_served_within(99, 2).matches(SERVED)
 
 
-def test_a_day_that_is_good_but_late_is_broken() -> None:
+def test_a_correct_but_late_first_sale_fails() -> None:
     day = selling.WorkingDay(None, sales.Remaining(10, 9, 9), 31.0)  # type: ignore[arg-type]  # its sale is not looked at
     assert "31.0 s" in mismatch(selling.succeeds_within(30), day)
     assert selling.succeeds_within(30).matches(replace(day, seconds=3.0))
@@ -352,15 +352,15 @@ def test_a_day_that_is_good_but_late_is_broken() -> None:
         (["sales.0001_a"], [], {"sales.0001_a"}, []),
         (["sales.0001_a", "sales.0003_b"], ["sales.0003_b"], {"sales.0001_a"}, ["1 unapplied migration: sales.0003_b"]),
         (["a.1", "a.2"], ["a.2"], {"a.1", "a.2"}, ["1 unapplied migration: a.2"]),
-        (["a.1"], [], {"a.1", "b.1"}, ["the database has what the application does not ship: b.1"]),
+        (["a.1"], [], {"a.1", "b.1"}, ["the database has migrations that the application does not ship: b.1"]),
     ],
 )
-def test_layout_changes_are_compared_both_ways(
+def test_unapplied_and_unknown_migrations_are_both_reported(
     shipped: list[str], planned: list[str], applied: set[str], found: list[str]
 ) -> None:
     assert opening.unapplied(shipped, planned, applied) == found
 
 
-def test_values_are_compared_as_what_they_mean() -> None:
+def test_numbers_and_numeric_strings_are_compared_by_value() -> None:
     assert comparison.differences({"a": "750.00", "b": 1}, {"a": 750, "b": "1"}, ["a", "b"]) == []
     assert comparison.differences({"a": "9"}, {"a": "90"}, ["a"]) == ["a is 90 instead of 9"]

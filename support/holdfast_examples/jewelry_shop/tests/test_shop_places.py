@@ -1,4 +1,4 @@
-"""A burst of requests waits for its turn; more than that is refused at once."""
+"""The concurrency limit queues a burst of requests, and rejects any beyond the queue at once."""
 
 from __future__ import annotations
 
@@ -13,23 +13,23 @@ from shop.places import Places
 LONG_S = 60.0  # seconds: longer than the test
 
 
-def served(places: Places, within: float) -> bool:
-    with places.taken(within) as taken:
-        return taken
+def served(limiter: Places, within: float) -> bool:
+    with limiter.taken(within) as admitted:
+        return admitted
 
 
-def test_one_waits_for_its_turn_and_the_next_is_refused_at_once() -> None:
-    places = Places(working=1, waiting=1)
+def test_one_request_queues_and_the_next_is_rejected_at_once() -> None:
+    limiter = Places(working=1, waiting=1)
     with ThreadPoolExecutor() as pool:
-        with places.taken(0):
-            answers = as_completed([pool.submit(served, places, LONG_S) for _ in range(2)], timeout=LONG_S / 2)
+        with limiter.taken(0):
+            answers = as_completed([pool.submit(served, limiter, LONG_S) for _ in range(2)], timeout=LONG_S / 2)
             assert not next(answers).result()
         assert next(answers).result()
 
 
-def test_who_has_waited_in_vain_keeps_no_place() -> None:
-    places = Places(working=1, waiting=1)
-    for _ in range(3):  # more often than there are places
-        with places.taken(0) as taken:
-            assert taken
-            assert not served(places, 0)
+def test_a_request_that_times_out_releases_its_queue_slot() -> None:
+    limiter = Places(working=1, waiting=1)
+    for _ in range(3):  # more often than there are slots
+        with limiter.taken(0) as admitted:
+            assert admitted
+            assert not served(limiter, 0)

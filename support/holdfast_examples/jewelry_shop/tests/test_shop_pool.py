@@ -1,4 +1,4 @@
-"""While the database is away, one request of a process waits for it and the others are told at once."""
+"""While the database is down, one request per process waits for it, and the others fail at once."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ class DjangosWrapper:
 
 @pytest.fixture
 def world():
-    """Whether the database is away, and the present request."""
+    """The fake state: whether the database is down, and the current request."""
     return SimpleNamespace(away=True, request=SimpleNamespace(deadline=time.monotonic() + 10))
 
 
 @pytest.fixture
 def wrapper(monkeypatch, world):
-    """Makes a wrapper of the module's own, around stand-ins for Django, the pool and the shop."""
+    """Load the shop's DatabaseWrapper class with fakes for Django, the pool and the rest of the shop."""
     modules = {
         "django": {},
         "django.db": {},
@@ -63,26 +63,26 @@ def wrapper(monkeypatch, world):
     return module.DatabaseWrapper
 
 
-def test_who_comes_while_somebody_waits_for_a_lost_database_is_refused(wrapper):
+def test_a_second_request_is_rejected_while_the_database_is_down(wrapper):
     with pytest.raises(TooManyRequests):
         wrapper(waiting=1).get_new_connection({})
 
 
-def test_the_first_one_waits_and_so_finds_it_back(wrapper):
+def test_the_first_request_waits_while_the_database_is_down(wrapper):
     assert wrapper(waiting=0).get_new_connection({}) == "connection"
 
 
-def test_a_queue_is_no_reason_while_the_database_answers(wrapper, world):
+def test_requests_may_queue_while_the_database_is_up(wrapper, world):
     world.away = False
     assert wrapper(waiting=3).get_new_connection({}) == "connection"
 
 
-def test_outside_requests_everybody_waits(wrapper, world):
+def test_callers_outside_a_request_always_wait(wrapper, world):
     world.request = None
     assert wrapper(waiting=3).get_new_connection({}) == "connection"
 
 
-def test_a_request_without_time_takes_no_connection(wrapper, world):
+def test_a_request_past_its_deadline_gets_no_connection(wrapper, world):
     world.request.deadline = time.monotonic() - 1
     with pytest.raises(LateError):
         wrapper(waiting=0).get_new_connection({})

@@ -1,4 +1,4 @@
-"""Sums to the cent, sales with mistakes, and what an attempt leaves behind."""
+"""The checks of a sale's amounts, and of the rows that a rejected request leaves behind."""
 
 from __future__ import annotations
 
@@ -29,15 +29,19 @@ from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import RowSnaps
         ("2 x 120.00 less 5.55, 1 x 75.10", "12.5 %", "7.7", "309.55 38.69 20.86 291.72"),
     ],
 )
-def test_the_agreed_arithmetic(goods: str, reduction: str, rate: str, wanted: str) -> None:
-    found = prices.compute(prices.read_goods(goods), prices.read_reduction(reduction), Decimal(rate))
-    assert [found.subtotal, found.discount, found.tax, found.total] == [Decimal(text) for text in wanted.split()]
+def test_expected_amounts_round_half_up_and_tax_the_discounted_subtotal(
+    goods: str, reduction: str, rate: str, wanted: str
+) -> None:
+    amounts = prices.compute(prices.read_goods(goods), prices.read_reduction(reduction), Decimal(rate))
+    assert [amounts.subtotal, amounts.discount, amounts.tax, amounts.total] == [
+        Decimal(text) for text in wanted.split()
+    ]
 
 
 GOODS = prices.read_goods("2 x 10.00 less 1.00")
-TOLD = '{"subtotal": "19.00", "discount_amount": "9.00", "tax_amount": "1.00", "tax": "1.00", "total": "11.00",'
-TOLD += '"items": [{"quantity": 2, "unit_price": "10.00", "discount": "1.00", "subtotal": "19.00"}]}'
-PREVIEW, SOLD = HttpResponse("POST", "/t", 200, TOLD), HttpResponse("POST", "/s", 201, TOLD)
+BODY = '{"subtotal": "19.00", "discount_amount": "9.00", "tax_amount": "1.00", "tax": "1.00", "total": "11.00",'
+BODY += '"items": [{"quantity": 2, "unit_price": "10.00", "discount": "1.00", "subtotal": "19.00"}]}'
+PREVIEW, SOLD = HttpResponse("POST", "/t", 200, BODY), HttpResponse("POST", "/s", 201, BODY)
 ROW = {"subtotal": "19.00", "discount_amount": "9.00", "tax": "1.00", "total": "11.00"}
 LINE = {"quantity": 2, "unit_price": "10.00", "discount": "1.00", "subtotal": "19.00"}
 RATE = Decimal(10)
@@ -45,7 +49,7 @@ WANTED = prices.compute(GOODS, prices.read_reduction("9.00"), RATE)
 PRICED = prices.Priced(GOODS, RATE, WANTED, PREVIEW, SOLD, [ROW], [LINE])
 
 
-def told(answer: HttpResponse, **figures: str) -> HttpResponse:
+def with_amounts(answer: HttpResponse, **figures: str) -> HttpResponse:
     text = answer.text
     for name, figure in figures.items():
         old = {"tax": "1.00", "tax_amount": "1.00", "total": "11.00"}[name]
@@ -56,28 +60,31 @@ def told(answer: HttpResponse, **figures: str) -> HttpResponse:
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        ({"preview": told(PREVIEW, tax_amount="1.01")}, "asked before: tax_amount is 1.01"),
-        ({"preview": replace(PREVIEW, status=500)}, "asked before: answered 500"),
-        ({"confirmation": told(SOLD, tax="1.90")}, "confirmed: tax was computed before the discount: 1.90 instead of"),
-        ({"confirmation": told(SOLD, total="11.01")}, "confirmed: total is 11.01"),
+        ({"preview": with_amounts(PREVIEW, tax_amount="1.01")}, "in the quote: tax_amount is 1.01"),
+        ({"preview": replace(PREVIEW, status=500)}, "in the quote: the shop returned 500"),
         (
-            {"confirmation": replace(SOLD, text=TOLD.replace('"quantity": 2', '"quantity": 1'))},
-            "confirmed: the lines are 1 10.00 1.00 19.00, not 2 10.00 1.00 19.00",
+            {"confirmation": with_amounts(SOLD, tax="1.90")},
+            "in the confirmation: tax was computed before the discount: 1.90 instead of",
         ),
-        ({"confirmation": replace(SOLD, text="[]")}, "confirmed: answered 201"),
+        ({"confirmation": with_amounts(SOLD, total="11.01")}, "in the confirmation: total is 11.01"),
+        (
+            {"confirmation": replace(SOLD, text=BODY.replace('"quantity": 2', '"quantity": 1'))},
+            "in the confirmation: the lines are 1 10.00 1.00 19.00, not 2 10.00 1.00 19.00",
+        ),
+        ({"confirmation": replace(SOLD, text="[]")}, "in the confirmation: the shop returned 201"),
         ({"stored": []}, "stored 0 times"),
-        ({"stored": [{**ROW, "total": "10.99"}]}, "in the books: total is 10.99"),
+        ({"stored": [{**ROW, "total": "10.99"}]}, "in the database: total is 10.99"),
         ({"lines": [{**LINE, "discount": "0.00"}]}, "the lines are 2 10.00 0.00 19.00, not 2 10.00 1.00 19.00"),
     ],
 )
-def test_a_cent_that_is_off_is_named(change: dict[str, Any], words: str) -> None:
+def test_a_wrong_amount_is_reported_with_its_source(change: dict[str, Any], words: str) -> None:
     matcher = sales.costs(Decimal("11.00"))
     assert matcher.matches(PRICED), mismatch(matcher, PRICED)
     assert words in mismatch(matcher, replace(PRICED, **change))
 
 
-def test_a_feature_with_a_wrong_total_proves_nothing() -> None:
-    with pytest.raises(Unknown, match=r"promises 12\.00"):
+def test_a_feature_with_a_wrong_total_is_inconclusive() -> None:
+    with pytest.raises(Unknown, match=r"expects a total of 12\.00"):
         sales.costs(Decimal("12.00")).matches(PRICED)
 
 
@@ -95,16 +102,16 @@ def with_tables(**tables: Any) -> RowSnapshot:
         (with_tables(inventory_items={"r": {**RING, "quantity": 9}}), "stock lowered by a refused sale: RING-1 had 10"),
         (with_tables(inventory_items={"r": {**RING, "quantity": 11}}), "a refused sale changed 1 rows of inventory"),
         (with_tables(inventory_items={}), "a refused sale removed 1 rows of inventory_items"),
-        (with_tables(sales={"s": {"id": "s"}}), "a refused sale left 1 rows of sales"),
-        (with_tables(later={"x": {"id": "x"}}), "a refused sale left 1 rows of later"),
+        (with_tables(sales={"s": {"id": "s"}}), "a refused sale added 1 rows of sales"),
+        (with_tables(later={"x": {"id": "x"}}), "a refused sale added 1 rows of later"),
     ],
 )
-def test_what_is_left_behind_is_named(after: RowSnapshot, words: str) -> None:
+def test_added_removed_and_changed_rows_are_reported(after: RowSnapshot, words: str) -> None:
     assert left_behind(BEFORE, BEFORE, "a refused sale") == []
     assert any(words in text for text in left_behind(BEFORE, after, "a refused sale"))
 
 
-class Told:
+class FakeDatabase:
     """A database that has two tables with rows of shops, a counter, and an audit trail."""
 
     unread = ("audit_logs",)
@@ -120,9 +127,9 @@ class Told:
         ]
 
 
-def test_every_row_of_a_shop_is_read_but_the_last_number_of_a_day() -> None:
-    trace = row_snapshot.read_snapshot(Told(), "t")  # type: ignore[arg-type]
-    assert set(trace.tables) == {"inventory_items", "sale_items", "sales", "sales_terminals"}
-    assert trace.tables["inventory_items"]["r"]["quantity"] == 3
-    assert set(trace.only(["sales"]).tables) == {"sales"}
-    assert str(trace) == "inventory_items 1, sales 1"
+def test_a_snapshot_skips_sale_counters_and_audit_tables() -> None:
+    snapshot = row_snapshot.read_snapshot(FakeDatabase(), "t")  # type: ignore[arg-type]
+    assert set(snapshot.tables) == {"inventory_items", "sale_items", "sales", "sales_terminals"}
+    assert snapshot.tables["inventory_items"]["r"]["quantity"] == 3
+    assert set(snapshot.only(["sales"]).tables) == {"sales"}
+    assert str(snapshot) == "inventory_items 1, sales 1"

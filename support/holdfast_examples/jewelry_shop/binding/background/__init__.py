@@ -1,1 +1,1 @@
-"""Work that the shop does in the background."""
+"""Checks and faults for the shop's Celery jobs: stock valuations and gold price updates."""

@@ -23,7 +23,7 @@ class ChildKilled(ExecFault, NothingToRevert):
     place: Place
     pid: int
     kind: str = field(default="child-killed", init=False)
-    why: str = field(default="the main process makes another child", init=False)
+    why: str = field(default="the main process starts a new child process", init=False)
     _before: ContainerState | None = field(default=None, init=False)
 
     @property
@@ -31,20 +31,23 @@ class ChildKilled(ExecFault, NothingToRevert):
         return f"child process {self.pid} in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
+        """Check that the container is ready, record its state for a later comparison, and describe it."""
         self._before = container_state(cluster, self.place, must_be_ready=True)
         return f"container {self._before.started}"
 
     def inject(self, cluster: Cluster) -> None:
-        """Kills the child; refuses a process that is none."""
+        """Kill the process. The script fails if it is not a child of the container's main process."""
         output_of(cluster, self.place, scripts.kill_child(self.pid))
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The child is gone, and the container is the same as before."""
+        """Wait until the child process is gone, and describe that. Raise FaultFailed if the container has
+        ended too.
+        """
 
-        def look(_: Deadline) -> str:
+        def read_process_state(_: Deadline) -> str:
             return output_of(cluster, self.place, scripts.states([self.pid])).split()[-1]
 
-        seen(look, equal_to("gone"), within, f"Process {self.pid} in {self.place} must be gone")
+        seen(read_process_state, equal_to("gone"), within, f"Process {self.pid} in {self.place} must be gone")
         if container_state(cluster, self.place) != self._before:
-            raise FaultFailed(f"the whole container of {self.place} has ended with its child")
-        return f"child process {self.pid} in {self.place} is gone, the container goes on"
+            raise FaultFailed(f"killing one child process also ended the container {self.place}")
+        return f"child process {self.pid} in {self.place} is gone, and the container is still running"

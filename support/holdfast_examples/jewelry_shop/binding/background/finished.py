@@ -1,4 +1,4 @@
-"""A valuation that is finished: the right sum, in time, by a worker that is there, also when the first one was lost."""
+"""Checks that a stock valuation job finishes in time with the right total, even if its worker is killed."""
 
 from __future__ import annotations
 
@@ -23,130 +23,143 @@ from holdfast_examples.jewelry_shop.binding.background.valuations import (
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
 _ACKS_LATE = "CELERY_ACKS_LATE"
-_WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows
-_RECENT_S = 120  # seconds of log that are read: a scenario's work is younger
+_WRITTEN_S = 10.0  # how long a line may take to appear in a pod's log
+_LOG_WINDOW_S = 120  # how far back the log is read, which covers the scenario's jobs
 
 
-def is_done(wanted: Decimal, steps: int) -> ComplaintMatcher[Progress]:
-    """Matches work that is finished with the right sum over all kinds."""
+def is_done(expected_total: Decimal, steps: int) -> ComplaintMatcher[Progress]:
+    """Match a stock valuation job that has finished all of its `steps` (one per item) with the expected total."""
 
-    def complaints(seen: Progress) -> list[str]:
-        if seen.status != "DONE":
-            return [seen.standing]
-        found = [] if seen.total == wanted else [f"the sum is {seen.total} instead of {wanted}"]
-        return found + ([] if (seen.done, seen.of) == (steps, steps) else [f"{seen.done} of {steps} kinds are in it"])
+    def complaints(job: Progress) -> list[str]:
+        if job.status != "DONE":
+            return [job.standing]
+        problems = []
+        if job.total != expected_total:
+            problems.append(f"the valuation's total is {job.total} instead of {expected_total}")
+        if (job.done, job.of) != (steps, steps):
+            problems.append(f"the valuation covers {job.done} of {steps} items")
+        return problems
 
-    return without_complaints(f"a finished valuation of {steps} kinds with the sum {wanted}", complaints)
+    return without_complaints(f"a finished valuation of {steps} items with the total {expected_total}", complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What became of a valuation."""
+    """The state of a stock valuation job, with the workers that could have run it."""
 
     progress: Progress
-    workers: Sequence[str]  # instances that are there
-    causes: Sequence[str] = ()  # what is wrong with the single steps of work that has another sum
+    workers: Sequence[str]  # the names of the current worker pods
+    causes: Sequence[str] = ()  # if the total is wrong, the problems with the job's stored lines
 
     def __str__(self) -> str:
         return str(self.progress)
 
 
 def is_finished(
-    wanted: Decimal, steps: int, lost: LostWorker | None = None, *, acknowledged_late: bool = True
+    expected_total: Decimal, steps: int, lost: LostWorker | None = None, *, acknowledged_late: bool = True
 ) -> ComplaintMatcher[Outcome]:
-    """Matches finished work with the right sum, done by a worker that is there.
+    """Match a stock valuation job that one of the current workers has finished with the expected total.
 
-    When its first worker was `lost`, somebody must have taken the work up again: another one, unless only a process
-    of the worker was lost.
+    If its first worker was killed (`lost`), the job must have been redelivered. Another pod must have finished it,
+    unless only a child process was killed. `acknowledged_late` is Celery's `acks_late`, and only affects the message.
     """
-    done = is_done(wanted, steps)
+    done = is_done(expected_total, steps)
 
-    def complaints(seen: Outcome) -> list[str]:
-        unfinished = list(done.complaints(seen.progress))
-        untouched = lost is not None and seen.progress.deliveries <= lost.before.deliveries
-        if untouched and seen.progress.status == "RUNNING":
-            why = "never delivered again" if acknowledged_late else "acknowledged before the work"
-            return [f"job lost with its worker ({why})", *unfinished]
-        if unfinished:
-            return [*seen.causes, *unfinished]
-        if lost and lost.what == "worker" and seen.progress.worker == lost.pod.name:
-            return [f"the shop says that {lost.pod.name}, which is gone, has finished it"]
-        found = [] if seen.progress.worker in seen.workers else [f'"{seen.progress.worker}" is no background worker']
-        return found + (["nobody has taken the work up again: was its worker lost at all?"] if untouched else [])
+    def complaints(outcome: Outcome) -> list[str]:
+        job = outcome.progress
+        problems = list(done.complaints(job))
+        not_redelivered = lost is not None and job.deliveries <= lost.before.deliveries
+        if not_redelivered and job.status == "RUNNING":
+            cause = "never delivered again" if acknowledged_late else "acknowledged before the work"
+            return [f"job lost with its worker ({cause})", *problems]
+        if problems:
+            return [*outcome.causes, *problems]
+        if lost and lost.what == "worker" and job.worker == lost.pod.name:
+            return [f"the shop reports that {lost.pod.name} finished the job, but that pod was killed"]
+        if job.worker not in outcome.workers:
+            problems.append(f'the job was finished by "{job.worker}", which is not a background worker pod')
+        if not_redelivered:
+            problems.append("the job finished without a redelivery, so the fault may have missed its worker")
+        return problems
 
-    return without_complaints(f"a finished valuation of {steps} kinds with the sum {wanted}", complaints)
+    return without_complaints(f"a finished valuation of {steps} items with the total {expected_total}", complaints)
 
 
 def demand_finished(world: World, limit: float) -> None:
-    """Raises Broken unless the valuation was accepted and is finished with the right sum `limit` s after that.
+    """Raise Broken unless the stock valuation job finishes with the right total within `limit` seconds.
 
-    When its worker was lost the time counts from the loss. When not, the worker's log must tell of the valuation.
+    The time counts from the request, or from the kill if its worker was killed. If no worker was killed, the worker
+    must also have logged the job.
     """
     valuation, system = world.things.get(Valuation), shop_of(world)
-    expect(valuation.answer, answered(202), "A valuation was not accepted")
-    late = system.configured(f"{system.own.settings}/{_ACKS_LATE}").lower() == "true" if valuation.lost else True
-    wanted, steps = worth(valuation.store), len(valuation.store.pieces)
-    matcher = is_finished(wanted, steps, valuation.lost, acknowledged_late=late)
+    expect(valuation.answer, answered(202), "The shop did not accept a request for a stock valuation")
+    acks_late = True
+    if valuation.lost:
+        acks_late = system.configured(f"{system.own.settings}/{_ACKS_LATE}").lower() == "true"
+    expected_total, steps = worth(valuation.store), len(valuation.store.pieces)
+    matcher = is_finished(expected_total, steps, valuation.lost, acknowledged_late=acks_late)
 
-    def look(_: Deadline) -> Outcome:
-        seen, workers = progress(valuation), [pod.name for pod in system.parts.pods(WORKER)]
-        wrong = seen.status == "DONE" and seen.total != wanted
-        causes = value_each_kind_once().complaints(stored_lines(system, valuation)) if wrong else []
-        return Outcome(seen, workers, causes)
+    def poll(_: Deadline) -> Outcome:
+        job, workers = progress(valuation), [pod.name for pod in system.parts.pods(WORKER)]
+        has_wrong_total = job.status == "DONE" and job.total != expected_total
+        causes = value_each_kind_once().complaints(stored_lines(system, valuation)) if has_wrong_total else []
+        return Outcome(job, workers, causes)
 
-    left = max(0.0, limit - (time.monotonic() - valuation.since))
-    reason = f"A valuation was not finished with the right sum within {limit:g} s"
-    outcome = world.eventually(look, matcher, left, reason)
+    remaining_s = max(0.0, limit - (time.monotonic() - valuation.since))
+    reason = f"A stock valuation did not finish with the right total within {limit:g} s"
+    outcome = world.eventually(poll, matcher, remaining_s, reason)
     if not valuation.lost:
-        _demand_told(world, valuation, outcome.progress.worker)
+        _assert_valuation_logged(world, valuation, outcome.progress.worker)
 
 
 @dataclass(frozen=True, slots=True)
 class LoggedValuation:
-    """What the log of the worker that did the work tells of it."""
+    """The events that a worker has logged for one stock valuation job."""
 
     worker: str
     events: Sequence[str]
 
     def __str__(self) -> str:
-        return f"{self.worker} tells {', '.join(self.events) or 'nothing'}"
+        return f"{self.worker} logged {', '.join(self.events) or 'nothing'}"
 
 
 def tells_of_it() -> ComplaintMatcher[LoggedValuation]:
-    """Matches a log that tells of the beginning and the end of the same work."""
+    """Match a worker's log that has both the job_started and the job_finished event of the job."""
 
-    def complaints(told: LoggedValuation) -> list[str]:
-        missing = [event for event in ("job_started", "job_finished") if event not in told.events]
-        return [f"the log of {told.worker} lacks {event} for this valuation" for event in missing]
+    def complaints(log: LoggedValuation) -> list[str]:
+        missing = [event for event in ("job_started", "job_finished") if event not in log.events]
+        return [f"the log of {log.worker} lacks {event} for this valuation" for event in missing]
 
-    return without_complaints("beginning and end of the valuation in its worker's log", complaints)
-
-
-def _demand_told(world: World, valuation: Valuation, worker: str) -> None:
-    system, reason = shop_of(world), "The log of the background worker does not tell of the valuation"
-
-    def look(_: Deadline) -> LoggedValuation:
-        return LoggedValuation(worker, events_of(_log(system, worker), valuation.id))
-
-    world.eventually(look, tells_of_it(), _WRITTEN_S, reason)
+    return without_complaints("the start and the end of the valuation in its worker's log", complaints)
 
 
-def _log(system: Shop, pod: str) -> str:
+def _assert_valuation_logged(world: World, valuation: Valuation, worker: str) -> None:
+    """Raise Broken unless the start and the end of the job soon appear in the log of this worker pod."""
+    system, reason = shop_of(world), "The background worker did not log the start and end of the stock valuation"
+
+    def poll(_: Deadline) -> LoggedValuation:
+        return LoggedValuation(worker, events_of(_read_recent_log(system, worker), valuation.id))
+
+    world.eventually(poll, tells_of_it(), _WRITTEN_S, reason)
+
+
+def _read_recent_log(system: Shop, pod: str) -> str:
+    """Return the last two minutes of a worker pod's log. Raise Unknown if it cannot be read."""
     try:
-        return system.cluster.logs(system.namespace, pod, system.profile.entry(WORKER).container, since_s=_RECENT_S)
+        return system.cluster.logs(system.namespace, pod, system.profile.entry(WORKER).container, since_s=_LOG_WINDOW_S)
     except ApiError as error:
         raise Unknown(f"the log of {pod} cannot be read: {error}") from error
 
 
-def events_of(text: str, job: str) -> list[str]:
-    """The events of one piece of work in a log."""
-    found = []
-    for line in text.splitlines():
-        if job in line:
+def events_of(log: str, job_id: str) -> list[str]:
+    """Return the names of the events that a log of JSON lines has for the job."""
+    events = []
+    for line in log.splitlines():
+        if job_id in line:
             try:
-                told = json.loads(line)
+                entry = json.loads(line)
             except ValueError:
-                continue  # a line that was cut, or is not ours
-            if isinstance(told, dict) and told.get("job_id") == job:
-                found.append(str(told.get("event")))
-    return found
+                continue  # a truncated line, or one that the shop did not write
+            if isinstance(entry, dict) and entry.get("job_id") == job_id:
+                events.append(str(entry.get("event")))
+    return events

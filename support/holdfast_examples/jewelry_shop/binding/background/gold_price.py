@@ -1,4 +1,4 @@
-"""The gold price: how old it is, and whether each period had its one."""
+"""Checks that the scheduled job keeps the gold price fresh, and runs exactly once in each period."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from holdfast_examples.jewelry_shop.binding.sales.receipts import missing_hands
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-_WATCHED_S = 40.0  # seconds: long enough for _NEEDED whole periods
-_PERIOD_S = 10.0  # seconds from one price to the next
-_EVERY_S = 1.5  # seconds between two looks: several in each period
-_ROWS = "SELECT period_start::text AS period_start, run_count, price::text AS price FROM gold_prices"
-_NOW = "SELECT now()::text AS now"
-_NEEDED = 3  # whole periods without which nothing is said
+_WATCHED_S = 40.0  # long enough for _MIN_PERIODS complete periods
+_PERIOD_S = 10.0  # between two price updates
+_POLL_S = 1.5  # several polls in each period
+_PRICES_SQL = "SELECT period_start::text AS period_start, run_count, price::text AS price FROM gold_prices"
+_NOW_SQL = "SELECT now()::text AS now"
+_MIN_PERIODS = 3  # with fewer complete periods, the result is inconclusive
 
 
 @dataclass(frozen=True, slots=True)
 class Price:
-    """The price as the shop tells it."""
+    """The age of the latest gold price, as the shop's API reports it."""
 
-    age: float  # seconds; infinite when there is none
-    period: str
-    answer: str  # what was told when there is none
+    age: float  # in seconds; infinite if there is no price
+    period: str  # the start of the price's period, as a timestamp
+    answer: str  # the message to report if there is no price, and otherwise empty
     causes: Sequence[str] = ()
 
     def __str__(self) -> str:
@@ -37,68 +37,71 @@ class Price:
 
 @dataclass(frozen=True, slots=True)
 class Watched:
-    """From when on the price was watched, by the database's clock."""
+    """The time at which polling of the gold price began, on the database's clock."""
 
     since: datetime
 
 
 def ask(system: Shop, store: Store, limit: float) -> Price:
-    """One question of the owner; what is missing is looked for when the price is older than `limit` s."""
-    answer = store.owner.gold_price()
-    if answer.status == 404:  # no price yet
-        return Price(float("inf"), "", "the shop knows no gold price", missing_hands(system))
-    if answer.status != 200:
-        raise Unknown(f"the shop does not tell the gold price: {answer.describe_error()}")
-    age = float(answer.json_field("age_s"))
-    return Price(age, str(answer.json_field("period_start")), "", missing_hands(system) if age > limit else ())
+    """Request the gold price as the shop's owner.
+
+    If the price is missing or older than `limit` seconds, add any problems of the scheduler and the workers as causes.
+    """
+    response = store.owner.gold_price()
+    if response.status == 404:  # no price yet
+        return Price(float("inf"), "", "the shop has no gold price", missing_hands(system))
+    if response.status != 200:
+        raise Unknown(f"the request for the gold price failed: {response.describe_error()}")
+    age = float(response.json_field("age_s"))
+    return Price(age, str(response.json_field("period_start")), "", missing_hands(system) if age > limit else ())
 
 
 def is_younger_than(limit: float, after: datetime | None = None) -> ComplaintMatcher[Price]:
-    """Matches a price of at most that age and, if given, of a later period."""
+    """Match a gold price that is at most `limit` seconds old, and newer than `after` if that is given."""
 
     def complaints(price: Price) -> list[str]:
         if price.answer or price.age > limit:
             return [price.answer or f"the gold price is {price.age:.0f} s old", *price.causes]
         if price.age < 0:
-            return [f"the gold price is of a period that has not begun: {price.period}"]
-        stale = after is not None and _moment(price.period) <= after
-        return ["the gold price has not been refreshed since", *price.causes] if stale else []
+            return [f"the gold price is dated in the future: {price.period}"]
+        stale = after is not None and _parse_timestamp(price.period) <= after
+        return ["the gold price has not been refreshed since the fault", *price.causes] if stale else []
 
     return without_complaints(f"a gold price of at most {limit:g} s", complaints)
 
 
 def demand_young(world: World, limit: float) -> None:
-    """Raises Broken as soon as the price is older than `limit`, while it is watched."""
+    """Poll the gold price for 40 seconds, and raise Broken as soon as it is older than `limit` seconds."""
     system, store = shop_of(world), world.things.get(Store)
-    world.things.put(Watched(_now(system)))
+    world.things.put(Watched(_database_time(system)))
     reason = f"The gold price was older than {limit:g} s"
-    throughout(lambda _: ask(system, store, limit), is_younger_than(limit), _WATCHED_S, reason, every=_EVERY_S)
+    throughout(lambda _: ask(system, store, limit), is_younger_than(limit), _WATCHED_S, reason, every=_POLL_S)
 
 
 def demand_refreshed(world: World, limit: float) -> None:
-    """Raises Broken unless there is a price of a later period `limit` s after the scheduler was deleted."""
+    """Raise Broken unless a new gold price appears within `limit` seconds after the scheduler pod was deleted."""
     deletion, system, store = shared_faults.latest_deletion(world), shop_of(world), world.things.get(Store)
-    matcher = is_younger_than(limit, _moment(deletion.latest_work))
+    matcher = is_younger_than(limit, _parse_timestamp(deletion.latest_work))
 
-    def look(_: Deadline) -> Price:
+    def poll(_: Deadline) -> Price:
         return ask(system, store, limit)
 
-    left = max(0.0, limit - (time.monotonic() - deletion.at))
+    remaining_s = max(0.0, limit - (time.monotonic() - deletion.at))
     reason = f"The gold price was not refreshed within {limit:g} s after the scheduler was lost"
-    world.eventually(look, matcher, left, reason)
+    world.eventually(poll, matcher, remaining_s, reason)
 
 
 @dataclass(frozen=True, slots=True)
 class Periods:
-    """The periods that were over in a window, and those that are stored."""
+    """The update periods that should have a gold price, and those that have one, by their start times."""
 
     due: Sequence[datetime]
-    stored: Mapping[datetime, int]  # and how often each was executed
+    stored: Mapping[datetime, int]  # how often the update ran in each period
     schedulers: int
 
     @property
     def missing(self) -> list[datetime]:
-        """Periods without a price."""
+        """The start times of the periods that have no gold price."""
         return [start for start in self.due if start not in self.stored]
 
     def __str__(self) -> str:
@@ -106,57 +109,67 @@ class Periods:
 
 
 def periods(system: Shop, since: datetime, seconds: float = _PERIOD_S) -> Periods:
-    """What is stored of the window from `since` until now, in periods of so many seconds."""
-    rows = [row for row in system.truth.ask(_ROWS) if _moment(row["period_start"]) >= since]
-    stored = {_moment(row["period_start"]): int(row["run_count"]) for row in rows}
-    due = whole_periods(since, _now(system), seconds)
+    """Read the gold price updates since a given time, and list the periods of `seconds` that should have one."""
+    rows = [row for row in system.truth.ask(_PRICES_SQL) if _parse_timestamp(row["period_start"]) >= since]
+    stored = {_parse_timestamp(row["period_start"]): int(row["run_count"]) for row in rows}
+    due = whole_periods(since, _database_time(system), seconds)
     return Periods(due, stored, len(system.parts.state("scheduler").living))
 
 
 def whole_periods(since: datetime, until: datetime, seconds: float) -> list[datetime]:
-    """The starts of all periods, aligned to the clock, that began and were over in a window."""
+    """Return the start times of all clock-aligned periods of `seconds` that lie entirely between two times."""
     first = -int(-since.timestamp() // seconds) * seconds  # rounded up
-    number = int((until.timestamp() - first) // seconds)
-    return [datetime.fromtimestamp(first + index * seconds, UTC) for index in range(max(0, number))]
+    count = int((until.timestamp() - first) // seconds)
+    return [datetime.fromtimestamp(first + index * seconds, UTC) for index in range(max(0, count))]
 
 
 def are_executed_once(seconds: float = _PERIOD_S, missing: int = 0) -> ComplaintMatcher[Periods]:
-    """Matches when every period but so many has its price, each executed once, and there are no others."""
+    """Match if the gold price was updated exactly once in each period, except for up to `missing` skipped periods.
 
-    def complaints(seen: Periods) -> list[str]:
-        if len(seen.due) < _NEEDED:
-            raise Unknown(f"only {len(seen.due)} periods were watched, {_NEEDED} are needed")
-        twice = [start for start, count in seen.stored.items() if count != 1]
-        odd = [start for start in seen.stored if start.timestamp() % seconds]
-        cause = "two schedulers: " if seen.schedulers > 1 else ""
-        found = [f"{cause}periods executed twice: {', '.join(map(_short, twice))}"] if twice else []
-        found += [f"prices of no whole period: {', '.join(map(_short, odd))}"] if odd else []
-        if len(seen.missing) > missing:
-            names = ", ".join(map(_short, seen.missing))
-            found.append(f"{len(seen.missing)} of {len(seen.due)} periods have no price: {names}")
-        return found
+    Raise Unknown if too few periods were observed.
+    """
+
+    def complaints(updates: Periods) -> list[str]:
+        if len(updates.due) < _MIN_PERIODS:
+            raise Unknown(
+                f"only {len(updates.due)} periods of the gold price were observed, but {_MIN_PERIODS} are needed"
+            )
+        repeated = [start for start, count in updates.stored.items() if count != 1]
+        unaligned = [start for start in updates.stored if start.timestamp() % seconds]
+        problems = []
+        if repeated:
+            cause = "two schedulers: " if updates.schedulers > 1 else ""
+            problems.append(f"{cause}the price update ran twice for the periods at {_format_times(repeated)}")
+        if unaligned:
+            problems.append(f"prices are not aligned to the start of a period: {_format_times(unaligned)}")
+        if len(updates.missing) > missing:
+            times = _format_times(updates.missing)
+            problems.append(f"{len(updates.missing)} of {len(updates.due)} periods have no price: {times}")
+        return problems
 
     return without_complaints(f"one price in each period of {seconds:g} s, at most {missing} missing", complaints)
 
 
 def watched_periods(world: World, seconds: float) -> Periods:
-    """The periods since the price was watched."""
+    """Read the gold price updates since an earlier step began to poll the price. A period lasts `seconds`."""
     return periods(shop_of(world), world.things.get(Watched).since, seconds)
 
 
 def periods_around_loss(world: World) -> Periods:
-    """The periods since the last one before the scheduler was gone."""
-    return periods(shop_of(world), _moment(shared_faults.latest_deletion(world).latest_work))
+    """Read the gold price updates, starting with the last one before the scheduler pod was deleted."""
+    return periods(shop_of(world), _parse_timestamp(shared_faults.latest_deletion(world).latest_work))
 
 
-def _now(system: Shop) -> datetime:
-    return _moment(system.truth.ask(_NOW)[0]["now"])
+def _database_time(system: Shop) -> datetime:
+    return _parse_timestamp(system.truth.ask(_NOW_SQL)[0]["now"])
 
 
-def _moment(text: Any) -> datetime:
-    found = datetime.fromisoformat(str(text))
-    return found if found.tzinfo else found.replace(tzinfo=UTC)
+def _parse_timestamp(text: Any) -> datetime:
+    """Parse an ISO timestamp, assuming UTC if it has no time zone."""
+    timestamp = datetime.fromisoformat(str(text))
+    return timestamp if timestamp.tzinfo else timestamp.replace(tzinfo=UTC)
 
 
-def _short(moment: datetime) -> str:
-    return f"{moment:%H:%M:%S}"
+def _format_times(times: Sequence[datetime]) -> str:
+    """Format times as a comma-separated list of HH:MM:SS."""
+    return ", ".join(f"{moment:%H:%M:%S}" for moment in times)

@@ -1,4 +1,4 @@
-"""The others while one background worker hangs: do they finish what is ordered meanwhile?"""
+"""Checks that the other background workers keep finishing jobs while one of them hangs."""
 
 from __future__ import annotations
 
@@ -12,24 +12,27 @@ from holdfast_examples.jewelry_shop.binding.background.jobs import JobsMeanwhile
 from holdfast_examples.jewelry_shop.binding.customers import store_of
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 
-_LONGEST_PAUSE_S = 15.0  # seconds in which the others must have finished something: the promise for one valuation
-_FINISHED_S = 50.0  # seconds until also the work that the hanging worker had taken is finished (bar B9)
-_SHARE = 0.5  # of the orders that were planned: fewer accepted ones say nothing of the others' work
+_LONGEST_PAUSE_S = 15.0  # between two jobs that the other workers finish; this is the limit for one valuation
+_FINISH_TIMEOUT_S = 50.0  # for all jobs, including those that the hung worker had taken (recovery budget B9)
+_MIN_ACCEPTED_SHARE = 0.5  # if fewer of the requests were accepted, the result is inconclusive
 
 
 def demand_others_went_on(world: World) -> None:
-    """Raises Broken unless the other workers went on until now; ends the orders and waits for all that was ordered."""
+    """Raise Broken unless the other workers kept finishing jobs while one worker hung.
+
+    This stops the traffic that queues jobs, and waits for all accepted jobs to finish.
+    """
     hung, system, store = shared_faults.latest_hang(world), shop_of(world), store_of(world.traffic)
-    until = datetime.fromisoformat(stored_jobs.now(system))  # the database's clock, as in what is stored of each job
+    until = datetime.fromisoformat(stored_jobs.now(system))  # the database's clock, like the jobs' timestamps
     since = until - timedelta(seconds=time.monotonic() - hung.at)
     attempts = world.traffic.stop().attempts(world.traffic.leading)
-    accepted = sum(one.ok for one in attempts)
-    if accepted < _SHARE * len(attempts) or not attempts:
-        raise Unknown(f"only {accepted} of {len(attempts)} valuations were accepted")
+    accepted = sum(attempt.ok for attempt in attempts)
+    if accepted < _MIN_ACCEPTED_SHARE * len(attempts) or not attempts:
+        raise Unknown(f"only {accepted} of {len(attempts)} requests for a stock valuation were accepted")
 
-    def look(_: Deadline) -> JobsMeanwhile:
+    def poll(_: Deadline) -> JobsMeanwhile:
         return JobsMeanwhile(hung.pod.name, since, until, accepted, stored_jobs.read(system, store))
 
-    reason = "Background work did not go on while one worker was hanging"
-    seen = world.eventually(look, go_on(_LONGEST_PAUSE_S), _FINISHED_S, reason)
-    world.remarks.append(f"while {hung.pod.name} was hanging: {seen}")
+    reason = "Background work did not continue while one worker was hanging"
+    jobs = world.eventually(poll, go_on(_LONGEST_PAUSE_S), _FINISH_TIMEOUT_S, reason)
+    world.remarks.append(f"while {hung.pod.name} was hanging: {jobs}")

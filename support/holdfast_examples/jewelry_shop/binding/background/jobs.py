@@ -1,4 +1,4 @@
-"""Work that was accepted for later: each job beside what is stored of it, whatever was broken meanwhile."""
+"""Matchers that compare the background jobs that the shop accepted during a fault with those in its database."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from itertools import pairwise
 from holdfast import ComplaintMatcher, Unknown, without_complaints
 from holdfast.plugin.traffic import Attempt
 
-_NEEDED_AFTER = 20  # jobs accepted after the fault without which nothing is said: ten seconds of two a second
+_MIN_JOBS_AFTER_FAULT = 20  # ten seconds at two jobs a second; with fewer, the result is inconclusive
 
 
 @dataclass(frozen=True, slots=True)
 class StoredJob:
-    """One job as it is stored."""
+    """A background job in the database. Each of its steps should store one line (a row of `job_lines`)."""
 
     id: str
-    status: str  # in the system's own word
+    status: str  # such as QUEUED or DONE
     done: bool
     steps: int
-    lines: int  # that its steps have left
-    different: int  # steps that have a line
+    lines: int
+    different: int  # the number of distinct steps that have a line
     adds_up: bool  # whether its total is the sum of its lines
     worker: str = ""
     finished: datetime | None = None
@@ -34,27 +34,27 @@ class StoredJob:
         return (self.lines, self.different) == (self.steps, self.steps) and self.adds_up
 
     def wrong(self, limit: float) -> str:
-        """Why it was not finished exactly once in time; empty when it was."""
+        """Return why the job did not finish exactly once within `limit` seconds, or an empty string if it did."""
         if not self.done:
             return f"is {self.status}"
         if not self.once:
-            return f"has {self.lines} lines for {self.steps} steps"
+            return f"stored {self.lines} result rows for {self.steps} steps"
         return f"took {self.seconds:.0f} s" if self.seconds is None or self.seconds > limit else ""
 
 
 @dataclass(frozen=True, slots=True)
 class AcceptedJobs:
-    """What was answered to whoever handed work over, beside what is stored."""
+    """The requests that submitted background jobs, and the jobs that the database has."""
 
     asked: Sequence[Attempt]
     stored: Sequence[StoredJob]
-    fault: float  # on the asker's clock
+    fault: float  # the time of the fault, on the observer's clock
     causes: Sequence[str] = ()
 
     @property
     def accepted(self) -> dict[str, Attempt]:
-        """The attempts that were answered with a job, by its id."""
-        return {one.facts["id"]: one for one in self.asked if one.ok}
+        """The successful requests, by the id of the job that each created."""
+        return {attempt.facts["id"]: attempt for attempt in self.asked if attempt.ok}
 
     def __str__(self) -> str:
         done = sum(job.done for job in self.stored)
@@ -62,42 +62,54 @@ class AcceptedJobs:
 
 
 def is_finished_once(limit: float) -> ComplaintMatcher[AcceptedJobs]:
-    """Matches when every accepted job is done once and in time, and none is stored that was not accepted.
+    """Match if every accepted job finished exactly once within `limit` seconds, and no other job is stored.
 
-    Raises Unknown when too few were accepted after the fault, or when nobody can know of one whether it was accepted.
+    Raise Unknown if too few jobs were accepted after the fault.
     """
 
     def complaints(work: AcceptedJobs) -> list[str]:
         stored, accepted = {job.id: job for job in work.stored}, work.accepted
-        lost = [name for name in accepted if name not in stored]
-        wrong = {job.id: job.wrong(limit) for job in work.stored if job.id in accepted and job.wrong(limit)}
-        found = [f"{len(lost)} accepted jobs are not stored"] if lost else []
-        if wrong:
-            found.append(f"{len(wrong)} of {len(accepted)} accepted jobs: one {next(iter(wrong.values()))}")
-        found += _not_accepted(work, [name for name in stored if name not in accepted])
-        return [*work.causes, *found] if found else _doubts(work)
+        missing = [job_id for job_id in accepted if job_id not in stored]
+        failed = {job.id: job.wrong(limit) for job in work.stored if job.id in accepted and job.wrong(limit)}
+        problems = []
+        if missing:
+            problems.append(f"{len(missing)} accepted jobs are not stored")
+        if failed:
+            example = next(iter(failed.values()))
+            problems.append(f"{len(failed)} of {len(accepted)} accepted jobs are late or wrong: one {example}")
+        problems += _check_unexpected_jobs(work, [job_id for job_id in stored if job_id not in accepted])
+        if problems:
+            return [*work.causes, *problems]
+        _require_enough_jobs(work)
+        return []
 
     return without_complaints(f"every accepted job finished once within {limit:g} s, and no other", complaints)
 
 
-def _not_accepted(work: AcceptedJobs, unasked: Sequence[str]) -> list[str]:
-    """Jobs that nobody was told of: an answer that never came may have been about one."""
-    open_ended = sum(one.outcome not in ("ok", "fail") for one in work.asked)
-    if len(unasked) <= open_ended:
+def _check_unexpected_jobs(work: AcceptedJobs, unexpected_ids: Sequence[str]) -> list[str]:
+    """Return a message if the database has too many jobs that no response confirmed.
+
+    Each request with an unknown outcome, such as a timeout, may have created one.
+    """
+    uncertain = sum(attempt.outcome not in ("ok", "fail") for attempt in work.asked)
+    if len(unexpected_ids) <= uncertain:
         return []
-    return [f"{len(unasked)} jobs are stored that were not accepted, {open_ended} answers stayed out"]
+    return [
+        f"{len(unexpected_ids)} jobs are stored that were not accepted, "
+        f"but only {uncertain} requests had an unknown outcome"
+    ]
 
 
-def _doubts(work: AcceptedJobs) -> list[str]:
-    after = [one for one in work.accepted.values() if one.start >= work.fault]
-    if len(after) < _NEEDED_AFTER:
-        raise Unknown(f"only {len(after)} jobs were accepted after the fault: {work}")
-    return []
+def _require_enough_jobs(work: AcceptedJobs) -> None:
+    """Raise Unknown if too few jobs were accepted after the fault to reach a verdict."""
+    after_fault = [attempt for attempt in work.accepted.values() if attempt.start >= work.fault]
+    if len(after_fault) < _MIN_JOBS_AFTER_FAULT:
+        raise Unknown(f"only {len(after_fault)} jobs were accepted after the fault: {work}")
 
 
 @dataclass(frozen=True, slots=True)
 class JobsMeanwhile:
-    """What became of the jobs that were accepted while one worker was hanging."""
+    """The stored jobs of a scenario in which one worker pod hung from `since` to `until`."""
 
     hanging: str
     since: datetime
@@ -107,10 +119,10 @@ class JobsMeanwhile:
 
     @property
     def longest_gap(self) -> float:
-        """Seconds without a job finished by another worker."""
-        others = [job.finished for job in self.jobs if job.finished and job.worker != self.hanging]
-        inside = sorted(moment for moment in others if self.since < moment < self.until)
-        edges = [self.since, *inside, self.until]
+        """The longest time during the hang, in seconds, in which no other worker finished a job."""
+        finish_times = [job.finished for job in self.jobs if job.finished and job.worker != self.hanging]
+        during_hang = sorted(moment for moment in finish_times if self.since < moment < self.until)
+        edges = [self.since, *during_hang, self.until]
         return max((later - earlier) / timedelta(seconds=1) for earlier, later in pairwise(edges))
 
     def __str__(self) -> str:
@@ -119,17 +131,24 @@ class JobsMeanwhile:
 
 
 def go_on(gap: float) -> ComplaintMatcher[JobsMeanwhile]:
-    """Matches others that never paused for longer than `gap` s, with every accepted job done once in the end."""
+    """Match if the other workers finished a job at least every `gap` seconds while one worker hung.
 
-    def complaints(seen: JobsMeanwhile) -> list[str]:
-        found = []
-        if seen.longest_gap > gap:
-            found.append(f"the others finished nothing for {seen.longest_gap:.1f} s")
-        open_ = sum(not job.done for job in seen.jobs)
-        found += [f"{open_} of {len(seen.jobs)} jobs are not done"] if open_ else []
-        wrong = sum(job.done and not job.once for job in seen.jobs)
-        found += [f"{wrong} jobs have too few or too many lines"] if wrong else []
-        lost = seen.accepted - len(seen.jobs)
-        return found + ([f"{lost} accepted jobs are not stored"] if lost > 0 else [])
+    Every accepted job must also have finished exactly once.
+    """
 
-    return without_complaints(f"others that finish work at least every {gap:g} s", complaints)
+    def complaints(work: JobsMeanwhile) -> list[str]:
+        problems = []
+        if work.longest_gap > gap:
+            problems.append(f"the other workers finished nothing for {work.longest_gap:.1f} s")
+        unfinished = sum(not job.done for job in work.jobs)
+        if unfinished:
+            problems.append(f"{unfinished} of {len(work.jobs)} jobs are not done")
+        incorrect = sum(job.done and not job.once for job in work.jobs)
+        if incorrect:
+            problems.append(f"{incorrect} jobs skipped or repeated a step, or have a wrong total")
+        missing = work.accepted - len(work.jobs)
+        if missing > 0:
+            problems.append(f"{missing} accepted jobs are not stored")
+        return problems
+
+    return without_complaints(f"the other workers finish a job at least every {gap:g} s", complaints)

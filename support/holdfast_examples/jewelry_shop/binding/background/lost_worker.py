@@ -1,4 +1,4 @@
-"""Work in progress whose worker is lost."""
+"""Kills the background worker that is running a stock valuation job."""
 
 from __future__ import annotations
 
@@ -21,43 +21,45 @@ from holdfast_examples.jewelry_shop.binding.background.valuations import (
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
 _INSPECT = ["python3", "-m", "celery", "--app", "shop.jobs.app", "inspect", "active", "--json", "--timeout", "2"]
-_INSPECT_S = 15.0  # seconds; the command starts the application first
+_INSPECT_S = 15.0  # the command has to load the application first
 
 
-def lose(world: World, what: str) -> Valuation:
-    """The worker that is at the valuation, or only its working process, is killed without warning.
+def lose(world: World, target: str) -> Valuation:
+    """Send SIGKILL to the worker that is running the scenario's stock valuation job.
 
-    Returns the valuation, which knows of it now. Raises Unknown when the work was finished before.
+    `target` is "worker" for the whole pod, or "process" for only the child process that runs the job. Return a copy of
+    the valuation that records the kill. Raise Unknown if the job was no longer running there.
     """
     valuation, system, faults = world.things.get(Valuation), shop_of(world), ScenarioFaults(world)
     faults.prepare()
     pod = worker_named(system, progress(valuation))
     workers = system.the(Workload, WORKER)
     fault: Fault = workers.lost(pod, PodLoss.KILL)
-    if what == "process":
-        pid = working_process(_active(system, pod), pod.name, valuation.id)
+    if target == "process":
+        pid = working_process(_inspect_active_tasks(system, pod), pod.name, valuation.id)
         fault = ChildKilled(workers.place(pod), pid)
-    before, at = progress(valuation), time.monotonic()
+    before, killed_at = progress(valuation), time.monotonic()
     faults.inject_once(fault, [pod])
     if before.status != "RUNNING" or before.worker != pod.name:
-        raise Unknown(f"the valuation was not in progress any more when its worker was lost: {before}")
-    return replace(valuation, lost=LostWorker(what, pod, at, before))
+        raise Unknown(f"the valuation was no longer running when its worker was killed: {before}")
+    return replace(valuation, lost=LostWorker(target, pod, killed_at, before))
 
 
-def _active(system: Shop, pod: Pod) -> Mapping[str, Any]:
+def _inspect_active_tasks(system: Shop, pod: Pod) -> Mapping[str, Any]:
+    """Run `celery inspect active` in the pod, and return the running tasks by worker name."""
     container = system.profile.entry(WORKER).container
-    told = system.cluster.exec(system.namespace, pod.name, _INSPECT, container=container, within=_INSPECT_S)
+    result = system.cluster.exec(system.namespace, pod.name, _INSPECT, container=container, within=_INSPECT_S)
     try:
-        found: Mapping[str, Any] = json.loads(told.stdout)
+        tasks_by_worker: Mapping[str, Any] = json.loads(result.stdout)
     except ValueError as error:
-        raise Unknown(f"the background workers do not tell what they work on: {told.stderr[-300:]}") from error
-    return found
+        raise Unknown(f"`celery inspect active` did not list the workers' tasks: {result.stderr[-300:]}") from error
+    return tasks_by_worker
 
 
-def working_process(active: Mapping[str, Any], pod: str, job: str) -> int:
-    """The process of a worker that is at this work. Raises Unknown when there is none."""
-    for name, tasks in active.items():
+def working_process(tasks_by_worker: Mapping[str, Any], pod: str, job_id: str) -> int:
+    """Return the PID that runs the job in the pod, from Celery's active tasks. Raise Unknown if there is none."""
+    for name, tasks in tasks_by_worker.items():
         for task in tasks:
-            if name.partition("@")[2] == pod and job in task.get("args", []):
+            if name.partition("@")[2] == pod and job_id in task.get("args", []):
                 return int(task["worker_pid"])
-    raise Unknown(f"no process of {pod} is at work on the valuation")
+    raise Unknown(f"no process of {pod} is running the stock valuation job")

@@ -1,4 +1,4 @@
-"""Valuations that were accepted while the cache, which has their queue, changed its master."""
+"""Checks that stock valuation jobs survive a failover of the cache (Redis), which holds their queue."""
 
 from __future__ import annotations
 
@@ -14,73 +14,80 @@ from holdfast_examples.jewelry_shop.binding.customers import JOBS, order_valuati
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in.web_session import cache_causes
 
-_FINISHED_BEFORE = 5  # jobs that must be finished before the fault: the background works at all
+_MIN_JOBS_BEFORE_FAULT = 5  # finished jobs, to show that the workers function at all
 
 
 @dataclass(frozen=True, slots=True)
 class MomentBefore:
-    """The moment before the fault on the database's clock."""
+    """A timestamp from just before the fault, on the database's clock."""
 
     text: str
 
 
 def keep_ordering(world: World, company: str) -> None:
-    """The owner of a new shop orders valuations again and again, from now on until somebody ends it.
+    """Create a shop, and start traffic that keeps requesting stock valuation jobs for it.
 
-    Raises Broken unless the accepted ones are finished, some by each worker, before anything is broken.
+    Raise Broken unless every worker finishes some of them during the warm-up, before any fault.
     """
     system = shop_of(world)
     start_traffic(world, order_valuations(system, company))
     traffic, workers = world.traffic, [pod.name for pod in system.parts.ready_pods(WORKER)]
 
-    def complaints(seen: AcceptedJobs) -> list[str]:
-        done = [job.worker for job in seen.stored if job.done]
-        idle = [f"{name} has finished nothing" for name in workers if name not in done]
-        return [f"no accepted job is finished: {seen}"] if len(done) < _FINISHED_BEFORE else idle
+    def complaints(work: AcceptedJobs) -> list[str]:
+        finished_by = [job.worker for job in work.stored if job.done]
+        idle = [f"{name} has not finished any job" for name in workers if name not in finished_by]
+        return [f"too few jobs have finished: {work}"] if len(finished_by) < _MIN_JOBS_BEFORE_FAULT else idle
 
-    working: ComplaintMatcher[AcceptedJobs] = without_complaints("finished jobs of every worker", complaints)
+    working: ComplaintMatcher[AcceptedJobs] = without_complaints("every worker has finished a job", complaints)
     within = world.suite.limits.warm_up
-    reason = "Work that was handed to the background is not done"
+    reason = "Background jobs do not get finished, even before any fault"
     try:
-        world.eventually(lambda _: _read(system, traffic, stored_jobs.ALWAYS), working, within, reason)
+        world.eventually(lambda _: _read_jobs(system, traffic, stored_jobs.ALWAYS), working, within, reason)
     except Broken as broken:
         raise Broken(replace(broken.explanation, causes=cache_causes(system)), broken.timeline) from broken
     world.things.put(MomentBefore(stored_jobs.now(system)))
 
 
 def demand_finished(world: World, limit: float) -> None:
-    """Raises Broken unless every accepted job ends exactly once in time, and no other is found."""
-    story, system, traffic = Failover.of(world), shop_of(world), world.traffic
-    if story.store.name != system.cache.name:
-        raise Unknown(f"what was broken tells nothing of this: {story.injection.fault.target}")
-    moment = world.things.get(MomentBefore).text
-    story.await_end()
+    """Raise Broken unless every job accepted around a cache failover finishes exactly once within `limit` seconds.
+
+    The database must not have any other job of the shop.
+    """
+    failover, system, traffic = Failover.of(world), shop_of(world), world.traffic
+    if failover.store.name != system.cache.name:
+        raise Unknown(f"this step needs a fault in the cache, but the fault hit {failover.injection.fault.target}")
+    fault_time = world.things.get(MomentBefore).text
+    failover.await_end()
     journal = traffic.stop()
     if journal.interrupted:
-        raise Unknown(f"the customer was interrupted: {journal.end_reason}")
+        raise Unknown(f"the probe that submits jobs was interrupted: {journal.end_reason}")
 
-    def look(_: object) -> AcceptedJobs:
-        work = _read(system, traffic, moment)
+    def poll(_: object) -> AcceptedJobs:
+        work = _read_jobs(system, traffic, fault_time)
         causes = [] if all(job.done for job in work.stored) else cache_causes(system)
-        return replace(work, fault=story.fault, causes=causes)
+        return replace(work, fault=failover.fault, causes=causes)
 
-    reason = f"Accepted work was not finished exactly once within {limit:g} s"
-    work = world.eventually(look, is_finished_once(limit), limit, reason)
-    demand_other_master(story, system)
+    reason = f"Accepted background jobs did not all finish exactly once within {limit:g} s"
+    work = world.eventually(poll, is_finished_once(limit), limit, reason)
+    demand_other_master(failover, system)
     slowest = max((job.seconds or 0.0 for job in work.stored), default=0.0)
-    rows = [("bar", str(_bar(system))), ("work", str(work)), ("slowest", f"{slowest:.1f} s")]
+    rows = [
+        ("recovery budget", str(_queue_recovery_budget(system))),
+        ("jobs", str(work)),
+        ("slowest", f"{slowest:.1f} s"),
+    ]
     attach_table("Accepted work", ["figure", "value"], rows)
 
 
-def demand_other_master(story: Failover, system: Shop) -> None:
-    """Raises Unknown when the cache did not change its master: then nothing was tried."""
+def demand_other_master(failover: Failover, system: Shop) -> None:
+    """Raise Unknown unless the cache has a new primary, because otherwise no failover was tested."""
     view = system.cache.view()
-    if view.master is None or view.master.pod.name == story.leader.name:
-        raise Unknown(f"the cache did not change its master while work was accepted: {view}")
+    if view.master is None or view.master.pod.name == failover.leader.name:
+        raise Unknown(f"the cache did not fail over to a new primary while jobs were being submitted: {view}")
 
 
-def _bar(system: Shop) -> RecoveryBudget:
-    """What the live settings allow."""
+def _queue_recovery_budget(system: Shop) -> RecoveryBudget:
+    """Return how long the job queue may take to recover from a cache failover, given the live settings."""
     settings = system.cluster.get("configmaps", system.own.settings, system.namespace).get("data", {})
     after, every = float(settings.get("JOB_RESEND_AFTER_S", 10)), float(settings.get("JOB_RESEND_EVERY_S", 5))
     resend = [("broker reconnect", 5.0), ("JOB_RESEND_AFTER_S", after), ("JOB_RESEND_EVERY_S", every)]
@@ -88,5 +95,6 @@ def _bar(system: Shop) -> RecoveryBudget:
     return budget("queue after cache failover", takeover, *resend, ("backlog", 15))
 
 
-def _read(system: Shop, traffic: Traffic, moment: str) -> AcceptedJobs:
-    return AcceptedJobs(traffic.run.attempts(JOBS), stored_jobs.read(system, store_of(traffic), moment), 0.0)
+def _read_jobs(system: Shop, traffic: Traffic, fault_time: str) -> AcceptedJobs:
+    """Return the job requests sent so far and the stored jobs, whose durations exclude time before `fault_time`."""
+    return AcceptedJobs(traffic.run.attempts(JOBS), stored_jobs.read(system, store_of(traffic), fault_time), 0.0)

@@ -1,4 +1,4 @@
-"""The shop's jobs as they are stored."""
+"""Reads a shop's background jobs from the database."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from holdfast_examples.jewelry_shop.binding.background.jobs import StoredJob
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-ALWAYS = "-infinity"  # a moment before every job
-_NOW = "SELECT clock_timestamp()::text AS now"
-_JOBS = """
+ALWAYS = "-infinity"  # a PostgreSQL timestamp before every job
+_NOW_SQL = "SELECT clock_timestamp()::text AS now"
+_JOBS_SQL = """
 SELECT j.id::text AS id, j.status AS status, (j.params->>'steps')::int AS steps, count(l.step) AS lines,
        count(DISTINCT l.step) AS different, coalesce(j.total = sum(l.amount), false) AS adds_up,
        coalesce(j.worker, '') AS worker, j.finished_at::text AS finished,
@@ -21,16 +21,16 @@ FROM jobs j LEFT JOIN job_lines l ON l.job_id = j.id WHERE j.tenant_id = %s GROU
 
 
 def now(system: Shop) -> str:
-    """The present moment on the database's clock."""
-    return str(system.truth.ask(_NOW)[0]["now"])
+    """Return the current time on the database's clock, as text."""
+    return str(system.truth.ask(_NOW_SQL)[0]["now"])
 
 
-def read(system: Shop, store: Store, fault: str = ALWAYS) -> list[StoredJob]:
-    """Every job of a shop. `fault`: from when on its time counts, on the database's clock."""
-    return [_job(row) for row in system.truth.ask(_JOBS, [fault, store.shop.tenant_id])]
+def read(system: Shop, store: Store, fault_time: str = ALWAYS) -> list[StoredJob]:
+    """Return all jobs of a shop. Each job's duration counts from its creation, or from `fault_time` if later."""
+    return [_job_from_row(row) for row in system.truth.ask(_JOBS_SQL, [fault_time, store.shop.tenant_id])]
 
 
-def _job(row: Row) -> StoredJob:
+def _job_from_row(row: Row) -> StoredJob:
     return StoredJob(
         id=str(row["id"]),
         status=str(row["status"]),

@@ -1,4 +1,4 @@
-"""Valuations of the stock: work that the shop hands to the background, and what became of it."""
+"""Requests and inspects stock valuations: background jobs that add up the cost of a shop's stock, item by item."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-WORKER = "background worker"  # as the profile calls it
-_FIRST_PRICE, _STEP = Decimal("120.00"), Decimal("37.45")  # every kind has another price, so every sum is another
-_PACE_MS = 1000  # pause after each kind of goods: long enough to be seen at work, and as long as the shop allows
-_BEGUN_S = 15.0  # seconds until work that was handed over is begun: the promise for a whole valuation
-_LINES = "SELECT step, item_id, amount, worker FROM job_lines WHERE job_id = %s ORDER BY step, delivery"
+WORKER = "background worker"  # the workload's name in the profile
+_FIRST_PRICE, _PRICE_STEP = Decimal("120.00"), Decimal("37.45")  # distinct prices give distinct totals
+_PACE_MS = 1000  # the longest pause after each item that the shop allows, so that the job can be observed running
+_START_TIMEOUT_S = 15.0  # the limit for a whole valuation
+_LINES_SQL = "SELECT step, item_id, amount, worker FROM job_lines WHERE job_id = %s ORDER BY step, delivery"
 
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """How far the shop says a valuation is."""
+    """The status of a stock valuation job, as the shop's API reports it."""
 
     status: str
     worker: str
@@ -33,11 +33,11 @@ class Progress:
     total: Decimal | None
 
     def __str__(self) -> str:
-        return f"{self.status} at {self.worker or 'nobody'}, {self.done} of {self.of} steps, total {self.total}"
+        return f"{self.status} on {self.worker or 'no worker'}, {self.done} of {self.of} steps, total {self.total}"
 
     @property
     def standing(self) -> str:
-        """What is wrong with work that is not finished."""
+        """A message that says how far the unfinished job has got."""
         if self.status == "QUEUED":
             return "the valuation is still QUEUED: no background worker has begun it"
         return f"the valuation is {self.status}: {self.worker} has done {self.done} of {self.of} steps"
@@ -45,125 +45,139 @@ class Progress:
 
 @dataclass(frozen=True, slots=True)
 class LostWorker:
-    """A worker, or its working process, that was lost in the middle of a valuation."""
+    """The record of a worker pod or process that was killed during a stock valuation."""
 
-    what: str
+    what: str  # "worker" or "process"
     pod: Pod
-    at: float  # on the suite's clock
+    at: float  # time.monotonic()
     before: Progress
 
 
 @dataclass(frozen=True, slots=True)
 class Valuation:
-    """A valuation that was asked for."""
+    """A request for a stock valuation job, with its response."""
 
     store: Store
     answer: HttpResponse
-    at: float  # when it was asked for, on the suite's clock
-    lost: LostWorker | None = None  # whoever was at work on it, when that was lost
+    at: float  # time.monotonic() at the request
+    lost: LostWorker | None = None  # set if its worker was killed
 
     @property
     def since(self) -> float:
-        """From when on its time counts: from the loss of its worker, if there was one."""
+        """The monotonic time at which the job's time limit starts: the kill of its worker, or else the request."""
         return self.lost.at if self.lost else self.at
 
     @property
     def id(self) -> str:
-        """The id of the work. Raises Unknown when it was not accepted."""
+        """The job's id. Raises Unknown if the shop did not accept the request."""
         if self.answer.status != 202 or not self.answer.json_field("id"):
             raise Unknown(f"no valuation was accepted: {self.answer}")
         return str(self.answer.json_field("id"))
 
 
 def stock_kinds(store: Store, number: int) -> None:
-    """So many kinds of rings of different prices and numbers."""
+    """Add `number` inventory items to the shop, with different prices and quantities of one to five."""
     for index in range(number):
-        store.stock(f"RING{index:02}", str(_FIRST_PRICE + _STEP * index), index % 5 + 1)  # one to five of a kind
+        store.stock(f"RING{index:02}", str(_FIRST_PRICE + _PRICE_STEP * index), index % 5 + 1)
 
 
 def worth(store: Store) -> Decimal:
-    """What the stock has cost, from what the owner has said of each kind."""
+    """Return the total that a stock valuation should compute: cost price times initial quantity, over all items."""
     return sum((Decimal(piece.sent["cost_price"]) * piece.opening for piece in store.pieces), Decimal())
 
 
 def ask(store: Store, pace_ms: int = 0) -> Valuation:
-    """One attempt of the owner to have the stock valued."""
-    at = time.monotonic()
-    return Valuation(store, store.owner.value_stock(pace_ms), at)
+    """Request a stock valuation job as the owner. The job pauses `pace_ms` after each item."""
+    requested_at = time.monotonic()
+    return Valuation(store, store.owner.value_stock(pace_ms), requested_at)
 
 
 def ask_slowly(world: World, store: Store) -> Valuation:
-    """A slow valuation that a background worker is seen to work on. Raises Broken when nobody begins it."""
+    """Request a slow stock valuation job, and wait until it has done a step. Raise Broken if no worker starts it."""
     valuation = ask(store, _PACE_MS)
-    expect(valuation.answer, answered(202), "A valuation was not accepted")
-    begun: ComplaintMatcher[Progress] = without_complaints(
-        "a valuation in progress", lambda seen: [] if seen.status == "RUNNING" and seen.done else [seen.standing]
+    expect(valuation.answer, answered(202), "The shop did not accept a request for a stock valuation")
+    is_running: ComplaintMatcher[Progress] = without_complaints(
+        "a valuation in progress", lambda job: [] if job.status == "RUNNING" and job.done else [job.standing]
     )
-    world.eventually(lambda _: progress(valuation), begun, _BEGUN_S, "A valuation was not begun")
+    world.eventually(
+        lambda _: progress(valuation), is_running, _START_TIMEOUT_S, "No worker started the stock valuation"
+    )
     return valuation
 
 
 def progress(valuation: Valuation) -> Progress:
-    """What the shop says now. Raises Unknown when it does not answer."""
-    answer = valuation.store.owner.job(valuation.id)
-    if answer.status != 200:
-        raise Unknown(f"the shop does not say how far a valuation is: {answer}")
-    told: Mapping[str, Any] = answer.body
-    total = Decimal(told["total"]) if told["total"] is not None else None
-    done, of = int(told["steps_done"]), int(told["steps_total"])
-    return Progress(str(told["status"]), str(told["worker"] or ""), int(told["deliveries"]), done, of, total)
+    """Fetch the current status of the job from the shop's API. Raise Unknown if the request fails."""
+    response = valuation.store.owner.job(valuation.id)
+    if response.status != 200:
+        raise Unknown(f"the request for the status of the stock valuation failed: {response}")
+    body: Mapping[str, Any] = response.body
+    total = Decimal(body["total"]) if body["total"] is not None else None
+    steps_done, steps_total = int(body["steps_done"]), int(body["steps_total"])
+    return Progress(
+        str(body["status"]), str(body["worker"] or ""), int(body["deliveries"]), steps_done, steps_total, total
+    )
 
 
-def is_done(wanted: Decimal, steps: int) -> ComplaintMatcher[Progress]:
-    """Matches work that is finished with the right sum over all kinds."""
+def is_done(expected_total: Decimal, steps: int) -> ComplaintMatcher[Progress]:
+    """Match a stock valuation job that has finished all of its `steps` (one per item) with the expected total."""
 
-    def complaints(seen: Progress) -> list[str]:
-        if seen.status != "DONE":
-            return [seen.standing]
-        found = [] if seen.total == wanted else [f"the sum is {seen.total} instead of {wanted}"]
-        return found + ([] if (seen.done, seen.of) == (steps, steps) else [f"{seen.done} of {steps} kinds are in it"])
+    def complaints(job: Progress) -> list[str]:
+        if job.status != "DONE":
+            return [job.standing]
+        problems = []
+        if job.total != expected_total:
+            problems.append(f"the valuation's total is {job.total} instead of {expected_total}")
+        if (job.done, job.of) != (steps, steps):
+            problems.append(f"the valuation covers {job.done} of {steps} items")
+        return problems
 
-    return without_complaints(f"a finished valuation of {steps} kinds with the sum {wanted}", complaints)
+    return without_complaints(f"a finished valuation of {steps} items with the total {expected_total}", complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class ValuationLines:
-    """What is stored of a valuation, beside the kinds that should be in it."""
+    """The expected and the stored amounts of a stock valuation, by item id."""
 
-    wanted: Mapping[str, Decimal]  # kind and its worth
+    wanted: Mapping[str, Decimal]
     stored: Sequence[tuple[str, Decimal]]
 
     def __str__(self) -> str:
-        return f"{len(self.stored)} lines for {len(self.wanted)} kinds"
+        return f"{len(self.stored)} lines for {len(self.wanted)} items"
 
 
 def stored_lines(system: Shop, valuation: Valuation) -> ValuationLines:
-    """The lines of a valuation as they are stored."""
-    rows = system.truth.ask(_LINES, [valuation.id])
-    wanted = {piece.id: Decimal(piece.sent["cost_price"]) * piece.opening for piece in valuation.store.pieces}
-    return ValuationLines(wanted, [(str(row["item_id"]), Decimal(str(row["amount"]))) for row in rows])
+    """Read the amount that the job has stored for each item, and return these with the expected amounts."""
+    rows = system.truth.ask(_LINES_SQL, [valuation.id])
+    expected = {piece.id: Decimal(piece.sent["cost_price"]) * piece.opening for piece in valuation.store.pieces}
+    return ValuationLines(expected, [(str(row["item_id"]), Decimal(str(row["amount"]))) for row in rows])
 
 
 def value_each_kind_once() -> ComplaintMatcher[ValuationLines]:
-    """Matches exactly one line for each kind, each with its worth, and no other."""
+    """Match a stock valuation that has exactly one line with the right amount for each item, and no other lines."""
 
     def complaints(lines: ValuationLines) -> list[str]:
-        counted = Counter(item for item, _ in lines.stored)
-        twice = sum(number > 1 for number in counted.values())
-        found = [f"steps executed twice after redelivery: {twice} of {len(lines.wanted)}"] if twice else []
-        missing = sum(item not in counted for item in lines.wanted)
-        found += [f"{missing} of {len(lines.wanted)} kinds have not been valued"] if missing else []
-        strange = sum(item not in lines.wanted for item in counted)
-        found += [f"{strange} lines are about something else"] if strange else []
-        wrong = [amount for item, amount in lines.stored if lines.wanted.get(item, amount) != amount]
-        return found + ([f"{len(wrong)} kinds have a wrong worth"] if wrong else [])
+        lines_per_item = Counter(item for item, _ in lines.stored)
+        repeated = sum(count > 1 for count in lines_per_item.values())
+        missing = sum(item not in lines_per_item for item in lines.wanted)
+        unexpected = sum(item not in lines.wanted for item in lines_per_item)
+        incorrect = sum(lines.wanted.get(item, amount) != amount for item, amount in lines.stored)
+        problems = []
+        if repeated:
+            problems.append(f"steps executed twice after redelivery: {repeated} of {len(lines.wanted)}")
+        if missing:
+            problems.append(f"{missing} of {len(lines.wanted)} items have not been valued")
+        if unexpected:
+            problems.append(f"the valuation includes {unexpected} items that the scenario did not create")
+        if incorrect:
+            problems.append(f"{incorrect} items were valued at a wrong amount")
+        return problems
 
-    return without_complaints("exactly one line with the right worth for each kind", complaints)
+    return without_complaints("exactly one line with the right amount for each item", complaints)
 
 
-def worker_named(system: Shop, seen: Progress) -> Pod:
-    """The living instance that the shop names as at work. Raises Unknown when there is none of that name."""
+def worker_named(system: Shop, job: Progress) -> Pod:
+    """Return the ready worker pod that the job's status names. Raise Unknown if there is none."""
     for pod in system.parts.ready_pods(WORKER):
-        if pod.name == seen.worker:
+        if pod.name == job.worker:
             return pod
-    raise Unknown(f'no ready background worker is called "{seen.worker}"')
+    raise Unknown(f'no ready background worker is called "{job.worker}"')

@@ -1,1 +1,1 @@
-"""Goods, sales and books."""
+"""Actions and checks for a shop's inventory, sales, receipts and accounts."""

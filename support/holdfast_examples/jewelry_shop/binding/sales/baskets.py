@@ -1,4 +1,4 @@
-"""A basket that is parked at the till: the shop keeps it in its cache, for as long as it was asked to.
+"""Checks parked baskets, which a salesperson saves for later and the shop keeps in Redis with a TTL.
 
 Uses holdfast's internal modules to have the shared Redis steps judge a basket.
 """
@@ -36,70 +36,72 @@ from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.stores import REDIS_ERRORS, OnPostgresAndRedis
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-_BASKET_S = 60  # seconds that a parked basket lives: long enough to be looked for
-_LOSSES_S = 300.0  # seconds that one lives which is to outlive every cache server: four losses of a minute each
+_TTL_S = 60  # long enough to read the basket back
+_LONG_TTL_S = 300.0  # outlasts the loss of each cache server in turn: four losses of a minute each
 
 
 @dataclass(frozen=True, slots=True)
 class Baskets:
-    """The till as the way by which a basket gets into the cache and is fetched again."""
+    """Lets the shared Redis checks write and read a value as a basket, through the shop's API."""
 
     store: Store
     word: str = "basket"
     place: str = "the shop"
 
     def put(self, _: World, value: Value, seconds: int) -> None:
-        """Parks it. Raises Broken with the shop's cause when that is refused."""
-        answer = self.store.till.park_basket(value.name, value.content, seconds)
-        expect(answer, answered(200), "A basket could not be parked")
+        """Save the value as a basket with a TTL of `seconds`. Raise Broken if the shop rejects it."""
+        response = self.store.till.park_basket(value.name, value.content, seconds)
+        expect(response, answered(200), "A basket could not be parked")
 
     def show(self, world: World, value: Value) -> ValueReading:
-        """The basket as the salesperson fetches it."""
-        asked = [time.monotonic()]
+        """Fetch the basket through the shop's API, and return its content and remaining TTL, or the error."""
+        request_times = [time.monotonic()]
 
-        def ask(_: object) -> HttpResponse:
-            asked.append(time.monotonic())
+        def fetch_basket(_: object) -> HttpResponse:
+            request_times.append(time.monotonic())
             return self.store.till.basket(value.name)
 
-        def read(content: str | None, left: float = 0.0, trouble: str = "") -> ValueReading:
-            return ValueReading(self.place, content, left, asked[-1], time.monotonic(), trouble)
+        def make_reading(content: str | None, ttl_s: float = 0.0, error: str = "") -> ValueReading:
+            return ValueReading(self.place, content, ttl_s, request_times[-1], time.monotonic(), error)
 
-        # 404 is an answer too: the basket is gone, and looking again would not bring it back.
+        # A 404 is final: the basket is gone, and a retry would not bring it back.
         try:
-            found = world.eventually(ask, answered(200, 404), world.suite.limits.at_rest, "The shop shows no basket")
+            response = world.eventually(
+                fetch_basket, answered(200, 404), world.suite.limits.at_rest, "The request for the basket failed"
+            )
         except Broken as broken:
-            return read(None, trouble=f"does not answer: {broken.explanation.headline}")
-        if found.status == 404:
-            return read(None)
-        if found.json_field("ttl_s") is None:
-            return read(None, trouble=f"tells no lifetime: {found.describe_error()}")
-        return read(str(found.json_field("content")), float(found.json_field("ttl_s")))
+            return make_reading(None, error=f"does not respond: {broken.explanation.headline}")
+        if response.status == 404:
+            return make_reading(None)
+        if response.json_field("ttl_s") is None:
+            return make_reading(None, error=f"does not report the basket's TTL: {response.describe_error()}")
+        return make_reading(str(response.json_field("content")), float(response.json_field("ttl_s")))
 
     def plain(self, stored: str) -> str:
-        """The content as the shop was given it; it stores texts as JSON."""
+        """Decode a basket's content from the JSON that the shop stores in Redis. Return other text unchanged."""
         with contextlib.suppress(ValueError):
             return str(json.loads(stored))
         return stored
 
 
 def park(world: World) -> Value:
-    """Parks a basket with a content of its own. Raises Broken with the shop's cause when that is refused."""
-    basket = _basket()
-    Baskets(world.things.get(Store)).put(world, basket, _BASKET_S)
+    """Save a basket with random content through the shop's API, and return it. Raise Broken if that fails."""
+    basket = _random_basket()
+    Baskets(world.things.get(Store)).put(world, basket, _TTL_S)
     return basket
 
 
 def park_everywhere(world: World) -> KeptValue:
-    """Parks a basket and waits until every server of the cache has it. Raises Broken when that does not come."""
-    return store_everywhere(world, Baskets(world.things.get(Store)), _basket(), _LOSSES_S)
+    """Save a basket, and wait until every cache server has it. Raise Broken if that times out."""
+    return store_everywhere(world, Baskets(world.things.get(Store)), _random_basket(), _LONG_TTL_S)
 
 
-def _basket() -> Value:
+def _random_basket() -> Value:
     return Value(f"basket-{secrets.token_hex(4)}", f"two rings {secrets.token_hex(4)}")
 
 
 def parked(world: World) -> Value:
-    """Return the basket that a step has parked. Raises Unknown if none has."""
+    """Return the basket that an earlier step has saved. Raise Unknown if there is none."""
     return world.things.get(Value)
 
 
@@ -111,7 +113,7 @@ def problems_after_server_losses(world: World) -> Sequence[str] | None:
 
 @dataclass(frozen=True, slots=True)
 class ValuePlace:
-    """Where a value was found, and what the master's host name resolves to."""
+    """Whether the Redis primary has a value, and whether the primary's host name resolves to it."""
 
     master: str  # the pod that the Sentinels name
     name: str  # the host name by which they name it
@@ -119,26 +121,33 @@ class ValuePlace:
     has_value: bool
 
     def __str__(self) -> str:
-        return f"{self.name} -> {self.master or 'nobody'}"
+        return f"{self.name} -> {self.master or 'no pod'}"
 
 
 def find_on_master(system: Installation, value: Value) -> ValuePlace:
-    """Looks for the value on the server behind the master's host name. Raises Unknown when there is no master."""
+    """Check whether the Redis primary has the value, and whether the host name from Sentinel resolves to it.
+
+    Raise Unknown if there is no primary, or it cannot be queried.
+    """
     cache = cast(OnPostgresAndRedis, system).cache
     view = cache.view()
     pod, name = master_of(view), view.watchers[0].master
     try:
         by_name, by_address = cache.process_at(name), cache.process_at(pod.ip)
     except REDIS_ERRORS as error:
-        raise Unknown(f"the master {name} could not be asked: {error}") from error
+        raise Unknown(f"the primary {name} could not be queried: {error}") from error
     return ValuePlace(pod.name, name, by_name == by_address, bool(cache.keys_of(pod, f"*{value.name}*")))
 
 
-def lies_on_the_master(word: str) -> ComplaintMatcher[ValuePlace]:
-    """Matches when the name of the master leads to it, and the value is there; `word`: what it is to its owner."""
+def lies_on_the_master(noun: str) -> ComplaintMatcher[ValuePlace]:
+    """Match if the Redis primary has the value, and its host name resolves to it. Messages call the value `noun`."""
 
-    def complaints(where: ValuePlace) -> list[str]:
-        found = [] if where.same_server else [f"the name {where.name} does not lead to {where.master}"]
-        return found if where.has_value else [*found, f"the {word} is not on {where.master}"]
+    def complaints(location: ValuePlace) -> list[str]:
+        problems = []
+        if not location.same_server:
+            problems.append(f"the host name {location.name} does not lead to {location.master}")
+        if not location.has_value:
+            problems.append(f"the {noun} is not on {location.master}")
+        return problems
 
-    return without_complaints(f"the {word} on the server that the master's name leads to", complaints)
+    return without_complaints(f"the {noun} on the server that the primary's host name resolves to", complaints)

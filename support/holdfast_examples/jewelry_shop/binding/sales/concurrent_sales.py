@@ -1,4 +1,4 @@
-"""Rushes at the till: many sell the same few pieces at once, and a day that has everything in it."""
+"""Has several tills sell the last units of an item at once, and simulates a day of mixed transactions."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from holdfast_examples.jewelry_shop.binding.sales.books import Books
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 
-_LEFT_IN_WORDS = re.compile(r"Available: \d+, Requested: 1\b")
-_SCARCE = 3  # pieces that a rush fights for, fewer than there are tills
+_SHORTAGE_MESSAGE = re.compile(r"Available: \d+, Requested: 1\b")
+_SCARCE_QUANTITY = 3  # the units that the tills compete for, which are fewer than the tills
 
 
 @dataclass(frozen=True, slots=True)
 class Rush(ConcurrentSales):
-    """What the tills were told when all of them sold at once."""
+    """The responses that several tills got when they all sold the same item at once."""
 
     store: Store
     piece: Piece
@@ -27,90 +27,102 @@ class Rush(ConcurrentSales):
 
     @property
     def stock(self) -> int:
-        """See ConcurrentSales."""
+        """The quantity that was in stock before the sales."""
         return self.piece.opening
 
     @property
     def numbers(self) -> Sequence[str]:
-        """See ConcurrentSales."""
-        return [str(answer.json_field("sale_number")) for answer in self.answers if answer.status == 201]
+        """The sale numbers of the confirmed sales."""
+        return [str(response.json_field("sale_number")) for response in self.answers if response.status == 201]
 
     @property
     def causes(self) -> Sequence[str]:
-        """See ConcurrentSales."""
-        return [answer.describe_error() for answer in self._refused]
+        """The error of each sale that was not confirmed."""
+        return [response.describe_error() for response in self._rejections]
 
     def misled(self, world: World) -> Sequence[str]:
-        """See ConcurrentSales."""
-        found = []
-        for answer in self._refused:
-            if answer.status != 400 or not _tells_what_is_left(answer):
-                found.append(f"a refusal was answered {answer.status}: {answer.describe_error()}")
-        truth, shop, confirmed = shop_of(world).truth, self.store.shop.tenant_id, len(self.numbers)
-        sales, lines = (truth.count(table, shop, self.piece.id) for table in ("sales", "sale_items"))
+        """Return a message for each rejection that does not report the remaining stock.
+
+        Add one if the number of stored sales differs from the number of confirmed sales.
+        """
+        problems = []
+        for response in self._rejections:
+            if response.status != 400 or not _reports_remaining_stock(response):
+                error = f"{response.status}: {response.describe_error()}"
+                problems.append(f"a rejected sale should return 400 with the remaining stock, but returned {error}")
+        database, shop, confirmed = shop_of(world).truth, self.store.shop.tenant_id, len(self.numbers)
+        sales, lines = (database.count(table, shop, self.piece.id) for table in ("sales", "sale_items"))
         if sales != confirmed or lines != confirmed:
-            found.append(f"{sales} sales with {lines} lines are stored, {confirmed} were confirmed")
-        return found
+            problems.append(f"{sales} sales with {lines} lines are stored, but {confirmed} were confirmed")
+        return problems
 
     @property
-    def _refused(self) -> list[HttpResponse]:
-        return [answer for answer in self.answers if answer.status != 201]
+    def _rejections(self) -> list[HttpResponse]:
+        """The responses to the sales that were not confirmed."""
+        return [response for response in self.answers if response.status != 201]
 
 
-def _tells_what_is_left(answer: HttpResponse) -> bool:
-    """In fields, or as the published shop does, in its sentence."""
-    if answer.json_field("code") is None:
-        return _LEFT_IN_WORDS.search(answer.text) is not None
-    told = (answer.json_field("code"), answer.json_field("requested"))
-    return told == ("insufficient_stock", 1) and answer.json_field("available") is not None
+def _reports_remaining_stock(response: HttpResponse) -> bool:
+    """Return whether a rejected sale's response gives the available and the requested quantity.
+
+    The example has JSON fields for them, and the published shop has them in its error message.
+    """
+    if response.json_field("code") is None:
+        return _SHORTAGE_MESSAGE.search(response.text) is not None
+    rejection = (response.json_field("code"), response.json_field("requested"))
+    return rejection == ("insufficient_stock", 1) and response.json_field("available") is not None
 
 
 @dataclass(frozen=True, slots=True)
 class Tills:
-    """Tills of a shop, beside the first."""
+    """The ids of a shop's additional tills."""
 
     ids: Sequence[str]
 
 
 def sell_at_once(store: Store, piece: Piece, tills: Tills) -> Rush:
-    """Every till sells one piece at the same moment."""
+    """Have every till sell one unit of the item concurrently, and return their responses."""
     return Rush(store, piece, store.rush(piece, tills.ids))
 
 
 def go_through_a_day(store: Store, tills: Tills) -> None:
-    """Sales, a rush for the last pieces, refused sales and corrections of stock; the books must bear all of it.
+    """Make concurrent, ordinary and invalid sales and adjust the stock, so that a later step can check the books.
 
-    Raises Broken when an ordinary sale or correction is refused: then there was no such day.
+    Raise Broken if the shop rejects a valid sale or adjustment.
     """
-    scarce, plenty = store.pieces[0], store.stock("BAND", "19.99", 40)  # forty: more than the day can sell
+    scarce, plenty = store.pieces[0], store.stock("BAND", "19.99", 40)  # more than is sold below
     store.rush(scarce, tills.ids)
-    for quantity in (1, 2, 3):  # three ordinary sales of different sizes
+    for quantity in (1, 2, 3):
         expect(store.sell((plenty, quantity)), answered(201), "An ordinary sale was refused")
-    # The first line could be served; the second cannot: the whole sale must leave no trace.
-    store.sell((plenty, 1), (scarce, _SCARCE + 1))
+    # Only the first line is in stock, so the whole sale must be rolled back.
+    store.sell((plenty, 1), (scarce, _SCARCE_QUANTITY + 1))
     store.till.sell(store.shop.terminal_id, [(plenty.id, 1000)])  # far above any stock
     for kind, quantity in (("ADD", 5), ("DEDUCT", 2), ("SET", 30)):
         store.correct(plenty, kind, quantity)
-    expect(store.sell((plenty, 1)), answered(201), "A sale after the corrections was refused")
+    expect(store.sell((plenty, 1)), answered(201), "A sale after the stock adjustments was refused")
 
 
 @dataclass(frozen=True, slots=True)
 class AllBooks:
-    """The books of every shop that this scenario and its run still have open."""
+    """The books of all shops that the scenario has open."""
 
     books: Sequence[Books]
 
 
 def read_all_books(system: Shop) -> AllBooks:
-    """The books of the scenario's shops; shops of earlier scenarios were checked before they were removed."""
+    """Read the items and sales of the scenario's shops. Earlier scenarios' shops were checked before their removal."""
     return AllBooks([system.books(shop) for shop in system.shops.opened])
 
 
-def all_add_up(single: ComplaintMatcher[Books]) -> ComplaintMatcher[AllBooks]:
-    """Matches when the books of every shop add up and something was sold in one of them."""
+def all_add_up(shop_matcher: ComplaintMatcher[Books]) -> ComplaintMatcher[AllBooks]:
+    """Match if the books of every shop satisfy `shop_matcher`, and at least one shop has a sale."""
 
-    def complaints(everything: AllBooks) -> list[str]:
-        found = [text for books in everything.books for text in single.complaints(books)]
-        return found if any(books.sales for books in everything.books) else [*found, "no sale was found in any shop"]
+    def complaints(all_books: AllBooks) -> list[str]:
+        problems: list[str] = []
+        for books in all_books.books:
+            problems.extend(shop_matcher.complaints(books))
+        if not any(books.sales for books in all_books.books):
+            problems.append("no sale was found in any shop")
+        return problems
 
     return without_complaints("stock and money of every shop match its sales", complaints)

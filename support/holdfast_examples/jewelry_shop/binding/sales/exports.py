@@ -1,4 +1,4 @@
-"""Long requests: every instance of the application is busy with one whenever it is told to leave."""
+"""Keeps a slow inventory export in flight at every application pod, to check that pods shut down gracefully."""
 
 from __future__ import annotations
 
@@ -12,51 +12,53 @@ from holdfast_examples.jewelry_shop.binding.customers import store_of
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-_PACE_S = 8  # seconds that one long request takes: as long as an entrance lets it
-_WITHIN_S = 20.0  # seconds until it must have ended
+_PACE_S = 8  # the duration of one export, as long as an ingress allows
+_TIMEOUT_S = 20.0
 _PATH = f"/api/inventory/export/?pace_s={_PACE_S}"
-_NEVER_SENT = ("refused", "dropped")  # such a request has not begun: there was nobody any more
+_NEVER_SENT = ("refused", "dropped")  # the pod was already gone, so the request never started
 
 
 @dataclass(slots=True)
 class LongRequests:
-    """One after the other at each of these instances, until the instance leaves or everything is stopped."""
+    """Sends slow export requests to each pod, one after another, until the pod terminates or `stop` is called."""
 
     system: Shop
     store: Store
     pods: Sequence[Pod]
-    answers: dict[str, list[HttpResponse]] = field(default_factory=dict)  # by instance, in their order
+    answers: dict[str, list[HttpResponse]] = field(default_factory=dict)  # by pod name, in order
     errors: list[str] = field(default_factory=list)
     _stop: Event = field(default_factory=Event)
     _running: list[Future[None]] = field(default_factory=list)
-    _pool: ThreadPoolExecutor = field(default_factory=lambda: ThreadPoolExecutor(max_workers=8))  # size 5 at most
+    _pool: ThreadPoolExecutor = field(default_factory=lambda: ThreadPoolExecutor(max_workers=8))  # for up to 5 pods
 
     def start(self) -> None:
-        """Begins at every instance."""
+        """Start sending slow requests, with one thread for each pod."""
         self.answers = {pod.name: [] for pod in self.pods}
-        self._running = [self._pool.submit(self._hold, pod) for pod in self.pods]
+        self._running = [self._pool.submit(self._keep_pod_busy, pod) for pod in self.pods]
 
     def stop(self) -> None:
-        """Begins no further one and waits for those under way; a second call does nothing more."""
+        """Stop sending requests, and wait for those in flight. It is safe to call this twice."""
         self._stop.set()
-        for one in self._running:
-            one.result()
+        for future in self._running:
+            future.result()
         self._pool.shutdown()
 
-    def _hold(self, pod: Pod) -> None:
-        way = self.system.at_instance(self.store.owner, pod)
+    def _keep_pod_busy(self, pod: Pod) -> None:
+        """Send slow requests to the pod, one after another, until it terminates or `stop` is called."""
+        session = self.system.at_instance(self.store.owner, pod)
         try:
-            while not self._stop.is_set() and self._stays(pod):
-                self.answers[pod.name].append(way.send("GET", _PATH, within=_WITHIN_S))
+            while not self._stop.is_set() and self._is_still_running(pod):
+                self.answers[pod.name].append(session.send("GET", _PATH, within=_TIMEOUT_S))
         except (ObserverError, ApiError) as error:
             self.errors.append(f"{pod.name}: {error}")
 
-    def _stays(self, pod: Pod) -> bool:
-        return any(one.uid == pod.uid and not one.leaving for one in self.system.parts.pods("application"))
+    def _is_still_running(self, pod: Pod) -> bool:
+        """Return whether the pod still exists and is not terminating."""
+        return any(current.uid == pod.uid and not current.leaving for current in self.system.parts.pods("application"))
 
 
 def begin(world: World) -> LongRequests:
-    """Long requests at every instance of now, until it leaves."""
+    """Start sending slow export requests to every ready application pod, until the pod or the scenario ends."""
     store, system = store_of(world.traffic), shop_of(world)
     requests = LongRequests(system, store, system.parts.ready_pods("application"))
     world.clean_ups.add("end the long requests", requests.stop)
@@ -66,55 +68,64 @@ def begin(world: World) -> LongRequests:
 
 @dataclass(frozen=True, slots=True)
 class Ended:
-    """How the long requests of each instance ended; those that never began are left out."""
+    """The responses to the slow export requests by pod name, without the requests that never started."""
 
     answers: dict[str, list[HttpResponse]]
-    goods: int  # lines that each of them must have
+    goods: int  # the number of rows that each export must have
 
     def __str__(self) -> str:
-        return ", ".join(f"{name} {len(answers)}" for name, answers in self.answers.items())
+        return ", ".join(f"{name} {len(responses)}" for name, responses in self.answers.items())
 
 
 def ended(world: World) -> Ended:
-    """Waits for those under way. Raises Unknown when one could not be observed."""
+    """Stop the slow requests, and return their responses. Raise Unknown if the observer or the API server failed."""
     requests = world.things.get(LongRequests)
     requests.stop()
     if requests.errors:
         raise Unknown(f"a long request could not be observed: {'; '.join(requests.errors)}")
-    begun = {name: [one for one in answers if _has_begun(one)] for name, answers in requests.answers.items()}
-    return Ended(begun, len(requests.store.pieces))
+    started = {}
+    for pod_name, responses in requests.answers.items():
+        started[pod_name] = [response for response in responses if _has_begun(response)]
+    return Ended(started, len(requests.store.pieces))
 
 
-def _has_begun(answer: HttpResponse) -> bool:
-    """One that was turned away because of too many others has lost nothing: nobody had begun to answer it."""
-    return answer.failure not in _NEVER_SENT and answer.json_field("error") != "busy"
+def _has_begun(response: HttpResponse) -> bool:
+    """Return whether the pod began to process the request: it accepted the connection, and was not too busy."""
+    return response.failure not in _NEVER_SENT and response.json_field("error") != "busy"
 
 
 def end_well() -> ComplaintMatcher[Ended]:
-    """Matches when every long request was answered to its last line. Raises Unknown when an instance had none."""
+    """Match if every slow export was received up to its last line. Raise Unknown if a pod never started one."""
 
-    def complaints(seen: Ended) -> list[str]:
-        cut = {name: bad for name, answers in seen.answers.items() if (bad := _cut(answers, seen.goods))}
-        if cut:
-            told = "; ".join(f"{name}: {bad[0]}" for name, bad in cut.items())
-            return [f"instances are cut off in the middle of requests: {told}"]
-        if not seen.answers or not all(seen.answers.values()):
-            raise Unknown(f"not every instance had a long request: {seen}")
+    def complaints(results: Ended) -> list[str]:
+        first_failures = []
+        for pod_name, responses in results.answers.items():
+            if failures := _describe_incomplete(responses, results.goods):
+                first_failures.append(f"{pod_name}: {failures[0]}")
+        if first_failures:
+            return [f"pods were stopped in the middle of requests: {'; '.join(first_failures)}"]
+        if not results.answers or not all(results.answers.values()):
+            raise Unknown(f"not every pod had a long request in flight (requests per pod: {results})")
         return []
 
-    return without_complaints("every long request answered to its end", complaints)
+    return without_complaints("a complete response to every long request", complaints)
 
 
-def _cut(answers: Sequence[HttpResponse], goods: int) -> list[str]:
-    end = f"# end {goods}"
-    bad = [one for one in answers if one.status != 200 or not one.text.rstrip().endswith(end)]
-    return [f"after {one.seconds:.1f} s {_how(one)}" for one in bad]
+def _describe_incomplete(responses: Sequence[HttpResponse], item_count: int) -> list[str]:
+    """Return a message for each export that failed, or that does not end with the line "# end <item_count>"."""
+    last_line = f"# end {item_count}"
+    messages = []
+    for response in responses:
+        if response.status != 200 or not response.text.rstrip().endswith(last_line):
+            messages.append(f"after {response.seconds:.1f} s {_describe_failure(response)}")
+    return messages
 
 
-def _how(answer: HttpResponse) -> str:
-    if answer.error:
-        return answer.error
-    told = (
-        f" ({answer.describe_error()})" if answer.status != 200 else ""
-    )  # the status of a listing, even of half a one
-    return f"answered {answer.status}, not to its end{told}"
+def _describe_failure(response: HttpResponse) -> str:
+    """Return the connection error or the HTTP status of an incomplete export, as part of a message."""
+    if response.error:
+        return response.error
+    message = f"the export ended incomplete, with status {response.status}"
+    if response.status != 200:  # a truncated export still has the status 200, and no error to show
+        message += f" ({response.describe_error()})"
+    return message

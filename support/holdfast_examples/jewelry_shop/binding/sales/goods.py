@@ -1,4 +1,4 @@
-"""Goods that the owner takes into stock: a colleague finds them, and they are stored as they were described."""
+"""Adds inventory items, and checks that they are stored correctly and that other users can find them."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
-_VALUES = ("sku", "karat", "weight_grams", "cost_price", "selling_price", "quantity")
-# The shop's own names for what a feature says of a ring.
+_COMPARED_FIELDS = ("sku", "karat", "weight_grams", "cost_price", "selling_price", "quantity")
+# The API's field for each property in a feature's table.
 _PROPERTIES = {
     "karat": "karat",
     "weight in grams": "weight_grams",
@@ -28,102 +28,110 @@ _PROPERTIES = {
 
 @dataclass(frozen=True, slots=True)
 class Adding:
-    """An attempt to take a piece into stock."""
+    """A request to create an inventory item, with its response."""
 
     store: Store
     sent: Mapping[str, Any]
     answer: HttpResponse
 
     def beside_stored(self, world: World) -> Comparison:
-        """The row of a new piece has the values that were sent."""
+        """Compare the item's database row with the request. Raise Broken if the item was not created."""
         expect(self.answer, answered(201), "The ring was not taken into stock")
         return stored_piece(shop_of(world), self)
 
 
 def properties(table: Any) -> Mapping[str, str]:
-    """A table of what is said of a ring. Raises Unknown when the sentence came without one, or with an unknown word."""
-    told = {str(row["property"]): str(row["value"]) for row in table or []}
-    if set(told) != set(_PROPERTIES):
-        raise Unknown(f"the sentence needs a table with {', '.join(_PROPERTIES)}")
-    return {_PROPERTIES[name]: value for name, value in told.items()}
+    """Convert a step's table of ring properties to API fields. Raise Unknown if a property is missing or unknown."""
+    values = {str(row["property"]): str(row["value"]) for row in table or []}
+    if set(values) != set(_PROPERTIES):
+        raise Unknown(f"the step needs a table with the properties {', '.join(_PROPERTIES)}")
+    return {_PROPERTIES[name]: value for name, value in values.items()}
 
 
 def add_described(store: Store, values: Mapping[str, str]) -> Adding:
-    """The owner takes a ring with these values into stock; a colleague has looked for it before, in vain.
+    """Create an inventory item with these field values, as the shop's owner.
 
-    What is remembered of that look must not hide the ring afterwards.
+    The salesperson searches for it first, to check that a cached empty result does not hide the item afterwards.
     """
-    whole_numbers = {name: int(values[name]) for name in ("karat", "quantity")}
-    described = store.description("RING", values["selling_price"], whole_numbers["quantity"])
-    sent = {**described, **values, **whole_numbers}
-    for path in _searches(str(sent["sku"])).values():
-        expect(store.till.send("GET", path), answered(200), "A colleague cannot look for what is not there yet")
+    integers = {name: int(values[name]) for name in ("karat", "quantity")}
+    defaults = store.description("RING", values["selling_price"], integers["quantity"])
+    sent = {**defaults, **values, **integers}
+    for path in _search_paths(str(sent["sku"])).values():
+        expect(store.till.send("GET", path), answered(200), "The search for a ring that does not exist yet failed")
     return Adding(store, sent, store.owner.add_item(sent))
 
 
 def add_own(store: Store) -> Adding:
-    """A ring with nothing wrong, in the shop's own branch and category."""
+    """Request a valid new inventory item in the shop's own branch and category."""
     sent = store.description("RING", "750.00", 1)
     return Adding(store, sent, store.owner.add_item(sent))
 
 
 def add_mistaken(system: Shop, store: Store, mistake: str) -> InvalidRequests:
-    """The owner takes a ring into stock that must be refused."""
+    """Try to create an invalid item: with an existing SKU if `mistake` is "duplicate", or else priced below cost."""
     sent = store.description("RING", "750.00", 1)
     sent |= {"sku": store.pieces[0].sku} if mistake == "duplicate" else {"cost_price": "750.01"}
     changes = watch(system.truth, store.shop.tenant_id, "a refused ring")
-    tried = InvalidRequest("a ring with a mistake", store.owner.add_item(sent))
-    return InvalidRequests("Taking a ring with a mistake into stock", [tried], changes)
+    request = InvalidRequest("an invalid ring", store.owner.add_item(sent))
+    return InvalidRequests("Adding an invalid ring to the stock", [request], changes)
 
 
-def _searches(sku: str) -> dict[str, str]:
+def _search_paths(sku: str) -> dict[str, str]:
+    """Return the API paths that search for this SKU, by their names in messages."""
     return {"stock list": f"/api/inventory/items/?search={sku}", "till search": f"/api/pos/search/products/?q={sku}"}
 
 
 @dataclass(frozen=True, slots=True)
 class Search:
-    """What a colleague found, and the seconds that the slowest way took."""
+    """How the search results differ from a new item, and how long the slowest request took."""
 
     compared: Comparison
     seconds: float
 
 
 def is_found_within(seconds: float) -> ComplaintMatcher[Search]:
-    """Matches a search that found the right values by every way, in time."""
+    """Match if every search returned the item with the right values within `seconds`."""
 
     def complaints(search: Search) -> list[str]:
-        late = [f"it took {search.seconds:.2f} s"] if search.seconds > seconds else []
+        late = [f"the slowest search took {search.seconds:.2f} s"] if search.seconds > seconds else []
         return [*search.compared.differences, *late]
 
-    return without_complaints(f"the same values by every way within {seconds:g} s", complaints)
+    return without_complaints(f"the same values from every search within {seconds:g} s", complaints)
 
 
-def found_by_colleague(adding: Adding) -> Search:
-    """A colleague looks in the stock list, on the ring's own page and in the search of the till."""
-    expect(adding.answer, answered(201), "The ring was not taken into stock")
-    item, till = adding.store.id_of(adding.sent, adding.answer), adding.store.till
-    ways = {**_searches(str(adding.sent["sku"])), "own page": f"/api/inventory/items/{item}/"}
-    found, slowest = [], 0.0
-    for name, path in ways.items():
-        answer = till.send("GET", path)
-        slowest = max(slowest, answer.seconds)
-        found += [f"{name}: {text}" for text in _piece_differences(adding.sent, item, answer)]
-    return Search(Comparison("what the colleague finds", found), slowest)
+def found_by_colleague(creation: Adding) -> Search:
+    """Look a new item up as the salesperson, and compare the results with the values that were sent.
+
+    This uses the stock list, the till's search and the item's detail page.
+    """
+    expect(creation.answer, answered(201), "The ring was not taken into stock")
+    item_id, till = creation.store.id_of(creation.sent, creation.answer), creation.store.till
+    paths = {**_search_paths(str(creation.sent["sku"])), "detail page": f"/api/inventory/items/{item_id}/"}
+    problems, slowest = [], 0.0
+    for name, path in paths.items():
+        response = till.send("GET", path)
+        slowest = max(slowest, response.seconds)
+        problems += [f"{name}: {text}" for text in _item_differences(creation.sent, item_id, response)]
+    return Search(Comparison("what the colleague finds", problems), slowest)
 
 
-def _piece_differences(sent: Mapping[str, Any], item: str, answer: HttpResponse) -> list[str]:
-    if answer.status != 200:
-        return [answer.describe_error()]
-    rows = answer.body.get("results", [answer.body])
-    matching = [row for row in rows if str(row["id"]) == item]
+def _item_differences(sent: Mapping[str, Any], item_id: str, response: HttpResponse) -> list[str]:
+    """Return the problems with a response that should contain exactly this item, with the values that were sent."""
+    if response.status != 200:
+        return [response.describe_error()]
+    rows = response.body.get("results", [response.body])
+    matching = [row for row in rows if str(row["id"]) == item_id]
     if len(matching) != 1 or len(rows) != 1:
-        return [f"the piece occurs {len(matching)} times among {len(rows)}"]
-    at_till = answer.path.startswith("/api/pos/") and "cost_price" not in matching[0]  # it need not tell that
-    return differences(sent, matching[0], [name for name in _VALUES if not (at_till and name == "cost_price")])
+        return [f"the item occurs {len(matching)} times among {len(rows)} results, but should be the only one"]
+    fields = list(_COMPARED_FIELDS)
+    if response.path.startswith("/api/pos/") and "cost_price" not in matching[0]:
+        fields.remove("cost_price")  # the till's search may omit it
+    return differences(sent, matching[0], fields)
 
 
-def stored_piece(system: Shop, adding: Adding) -> Comparison:
-    """The row of a new piece has the values that were sent."""
-    rows = system.truth.item(adding.store.id_of(adding.sent, adding.answer))
-    found = differences(adding.sent, rows[0], _VALUES) if len(rows) == 1 else [f"{len(rows)} rows"]
-    return Comparison("the ring", found)
+def stored_piece(system: Shop, creation: Adding) -> Comparison:
+    """Compare the database row of a new item with the values that were sent."""
+    rows = system.truth.item(creation.store.id_of(creation.sent, creation.answer))
+    if len(rows) != 1:
+        return Comparison("the ring", [f"the database has {len(rows)} rows for the item instead of one"])
+    return Comparison("the ring", differences(creation.sent, rows[0], _COMPARED_FIELDS))

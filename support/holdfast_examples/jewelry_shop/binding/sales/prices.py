@@ -1,4 +1,4 @@
-"""What a sale must cost, computed here in whole cents, and what the shop says of it in three places."""
+"""Computes what a sale must cost, and compares that with the shop's quote, its confirmation and the database."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ from holdfast_examples.jewelry_shop.binding.store import Store
 GOODS = r"\d+ x \d+\.\d\d(?: less \d+\.\d\d)?(?:, \d+ x \d+\.\d\d(?: less \d+\.\d\d)?)*"
 REDUCTION = r"no|\d+(?:\.\d+)? %|\d+\.\d\d"
 _LINE = re.compile(r"(\d+) x (\d+\.\d\d)(?: less (\d+\.\d\d))?")
-_ENOUGH = 20  # pieces of each kind in stock: more than any line takes
-_PERCENT = 100  # what a percentage is divided by
+_STOCK_QUANTITY = 20  # of each item, which is more than any sale line needs
+_PERCENT = 100
 
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """So many pieces of one kind at a price, less something."""
+    """One line of a sale: a quantity, a unit price, and a discount on the line."""
 
     quantity: int
     price: Decimal
@@ -33,26 +33,26 @@ class Line:
 
     @property
     def amount(self) -> Decimal:
-        """What the line costs."""
+        """The price of the line after its discount."""
         return self.quantity * self.price - self.less
 
 
 @dataclass(frozen=True, slots=True)
 class Reduction:
-    """What is taken off the whole sale: the shop's word for its kind, and the figure."""
+    """A discount on a whole sale. `kind` is "PERCENTAGE", "FIXED", or None for no discount."""
 
     kind: str | None
     value: Decimal
 
 
 def read_goods(text: str) -> tuple[Line, ...]:
-    """The lines of a sale as a feature writes them: "3 x 19.99, 1 x 10.05 less 0.50"."""
-    found = _LINE.findall(text)
-    return tuple(Line(int(number), Decimal(price), Decimal(less or "0.00")) for number, price, less in found)
+    """Parse sale lines such as "3 x 19.99, 1 x 10.05 less 0.50"."""
+    matches = _LINE.findall(text)
+    return tuple(Line(int(number), Decimal(price), Decimal(less or "0.00")) for number, price, less in matches)
 
 
 def read_reduction(text: str) -> Reduction:
-    """A discount as a feature writes it: "no", "5 %" or "12.34"."""
+    """Parse a discount such as "no", "5 %" or "12.34"."""
     if text == "no":
         return Reduction(None, Decimal("0.00"))
     if text.endswith("%"):
@@ -62,7 +62,7 @@ def read_reduction(text: str) -> Reduction:
 
 @dataclass(frozen=True, slots=True)
 class Sums:
-    """The four figures of a sale."""
+    """The subtotal, discount, tax and total of a sale."""
 
     subtotal: Decimal
     discount: Decimal
@@ -71,21 +71,25 @@ class Sums:
 
 
 def compute(goods: Sequence[Line], reduction: Reduction, rate: Decimal) -> Sums:
-    """The agreed arithmetic in whole cents: half a cent goes up, tax is taken once, from what is left to pay."""
-    subtotal = sum(_cents(Fraction(line.amount)) for line in goods)
-    taken = Fraction(reduction.value)
-    discount = _cents(Fraction(subtotal, 100) * taken / _PERCENT if reduction.kind == "PERCENTAGE" else taken)
-    tax = _cents(Fraction(subtotal - discount, 100) * Fraction(rate) / _PERCENT)
+    """Compute a sale's expected amounts. Half a cent rounds up, and `rate` percent tax applies after the discount."""
+    subtotal = sum(_to_cents(Fraction(line.amount)) for line in goods)
+    discount_value = Fraction(reduction.value)
+    if reduction.kind == "PERCENTAGE":
+        discount = _to_cents(Fraction(subtotal, 100) * discount_value / _PERCENT)
+    else:
+        discount = _to_cents(discount_value)
+    tax = _to_cents(Fraction(subtotal - discount, 100) * Fraction(rate) / _PERCENT)
     return Sums(*(Decimal(cents) / 100 for cents in (subtotal, discount, tax, subtotal - discount + tax)))
 
 
-def _cents(amount: Fraction) -> int:
+def _to_cents(amount: Fraction) -> int:
+    """Convert an amount to whole cents, rounding half up."""
     return math.floor(amount * 100 + Fraction(1, 2))
 
 
 @dataclass(frozen=True, slots=True)
 class Priced(PricedSale):
-    """One sale: what it must cost, and what was told before, at the confirmation, and in the books."""
+    """A sale's expected amounts, with the shop's quote, its confirmation and the stored rows."""
 
     goods: Sequence[Line]
     rate: Decimal
@@ -96,66 +100,85 @@ class Priced(PricedSale):
     lines: Sequence[Row]
 
     def wrong_sums(self, total: Decimal) -> Sequence[str]:
-        """See PricedSale: when asked before, when confirmed, and in the books."""
+        """Return a message for each wrong amount in the quote, the confirmation or the database.
+
+        Raise Unknown if the feature's `total` differs from the one that holdfast computes.
+        """
         if self.sums.total != total:
-            raise Unknown(f"the feature promises {total}, the agreed arithmetic gives {self.sums.total}")
-        found = _told("asked before", self, self.preview, 200, "tax_amount")
-        found += _told("confirmed", self, self.confirmation, 201, "tax")
-        return found or [*_lines("confirmed", self, self.confirmation.json_field("items")), *_in_the_books(self)]
+            raise Unknown(f"the feature expects a total of {total}, but the pricing rules give {self.sums.total}")
+        problems = _check_response("in the quote", self, self.preview, 200, "tax_amount")
+        problems += _check_response("in the confirmation", self, self.confirmation, 201, "tax")
+        return problems or [
+            *_check_lines("in the confirmation", self, self.confirmation.json_field("items")),
+            *_check_stored_sale(self),
+        ]
 
 
 def price_and_sell(system: Shop, store: Store, goods: Sequence[Line], reduction: Reduction, rate: Decimal) -> Priced:
-    """Asks what the sale would cost, sells, and reads what is stored of it."""
-    pieces = [store.stock(f"RING{number}", str(line.price), _ENOUGH) for number, line in enumerate(goods)]
+    """Stock the goods, request a quote, sell them with `rate` percent tax, and read the sale from the database."""
+    pieces = [store.stock(f"RING{number}", str(line.price), _STOCK_QUANTITY) for number, line in enumerate(goods)]
     items = [
         {"inventory_item_id": piece.id, "quantity": line.quantity, "discount": f"{line.less:.2f}"}
         for piece, line in zip(pieces, goods, strict=True)
     ]
-    figures = {"tax_rate": f"{rate:.2f}", "discount_type": reduction.kind, "discount_value": f"{reduction.value:.2f}"}
-    body = order(store.shop.terminal_id, items, **figures)
+    pricing = {"tax_rate": f"{rate:.2f}", "discount_type": reduction.kind, "discount_value": f"{reduction.value:.2f}"}
+    body = order(store.shop.terminal_id, items, **pricing)
     preview, confirmation = store.till.preview(body), store.till.place(body)
     sale = confirmation.json_field("id") if confirmation.status == 201 else None
     stored, lines = (system.truth.sale(sale), system.truth.lines(sale)) if sale else ([], [])
     return Priced(goods, rate, compute(goods, reduction, rate), preview, confirmation, stored, lines)
 
 
-def _told(place: str, priced: Priced, answer: HttpResponse, status: int, tax: str) -> list[str]:
-    if answer.status != status or not isinstance(answer.body, dict):
-        return [f"{place}: answered {answer.status}: {answer.describe_error()}"]
-    return _wrong(place, priced, spelt_alike(answer.body, discount_amount="discount"), tax)
+def _check_response(source: str, sale: Priced, response: HttpResponse, status: int, tax_field: str) -> list[str]:
+    """Return messages, prefixed with `source`, if a quote or a confirmation has the wrong status or amounts."""
+    if response.status != status or not isinstance(response.body, dict):
+        return [f"{source}: the shop returned {response.status}: {response.describe_error()}"]
+    return _check_amounts(source, sale, spelt_alike(response.body, discount_amount="discount"), tax_field)
 
 
-def _wrong(place: str, priced: Priced, told: Mapping[str, object], tax: str) -> list[str]:
-    sums = priced.sums
-    wanted = {"subtotal": sums.subtotal, "discount_amount": sums.discount, tax: sums.tax, "total": sums.total}
-    found = differences(wanted, told, list(wanted))
-    early = sums.subtotal * priced.rate / _PERCENT  # the tax of a sale without any discount
-    seen = _amount(told.get(tax))
-    if seen is not None and seen != sums.tax and sums.discount and abs(seen - early) < Decimal("0.01"):
-        found.insert(0, f"tax was computed before the discount: {seen} instead of {sums.tax}")
-    return [f"{place}: {text}" for text in found]
+def _check_amounts(source: str, sale: Priced, record: Mapping[str, object], tax_field: str) -> list[str]:
+    """Return a message, prefixed with `source`, for each wrong amount in a response body or database row."""
+    sums = sale.sums
+    expected = {"subtotal": sums.subtotal, "discount_amount": sums.discount, tax_field: sums.tax, "total": sums.total}
+    problems = differences(expected, record, list(expected))
+    undiscounted_tax = sums.subtotal * sale.rate / _PERCENT
+    actual = _parse_amount(record.get(tax_field))
+    if actual is not None and actual != sums.tax and sums.discount and abs(actual - undiscounted_tax) < Decimal("0.01"):
+        problems.insert(0, f"tax was computed before the discount: {actual} instead of {sums.tax}")
+    return [f"{source}: {text}" for text in problems]
 
 
-def _amount(told: object) -> Decimal | None:
+def _parse_amount(value: object) -> Decimal | None:
+    """Convert a value to a Decimal, or return None if it is not a number."""
     try:
-        return Decimal(str(told))
+        return Decimal(str(value))
     except ArithmeticError:
         return None
 
 
-def _in_the_books(priced: Priced) -> list[str]:
-    if len(priced.stored) != 1:
-        return [f"in the books: the sale is stored {len(priced.stored)} times"]
-    found = _wrong("in the books", priced, priced.stored[0], "tax")
-    return [*found, *_lines("in the books", priced, priced.lines)]
+def _check_stored_sale(sale: Priced) -> list[str]:
+    """Return messages unless the database has the sale exactly once, with the expected amounts and lines."""
+    if len(sale.stored) != 1:
+        return [f"in the database: the sale is stored {len(sale.stored)} times"]
+    problems = _check_amounts("in the database", sale, sale.stored[0], "tax")
+    return [*problems, *_check_lines("in the database", sale, sale.lines)]
 
 
-def _lines(place: str, priced: Priced, told: Sequence[Mapping[str, object]] | None) -> list[str]:
-    wanted = sorted([line.quantity, line.price, line.less, line.amount] for line in priced.goods)
+def _check_lines(source: str, sale: Priced, rows: Sequence[Mapping[str, object]] | None) -> list[str]:
+    """Return a message, prefixed with `source`, unless the rows equal the sale's expected lines, in any order."""
+    expected = sorted([line.quantity, line.price, line.less, line.amount] for line in sale.goods)
     names = ("quantity", "unit_price", "discount", "subtotal")
-    seen = sorted([Decimal(str(row.get(name) or 0)) for name in names] for row in told or [])
-    return [] if seen == wanted else [f"{place}: the lines are {_plain(seen)}, not {_plain(wanted)}"]
+    actual = []
+    for row in rows or []:
+        actual.append([Decimal(str(row.get(name) or 0)) for name in names])
+    actual.sort()
+    return (
+        []
+        if actual == expected
+        else [f"{source}: the lines are {_format_lines(actual)}, not {_format_lines(expected)}"]
+    )
 
 
-def _plain(lines: Sequence[Sequence[object]]) -> str:
+def _format_lines(lines: Sequence[Sequence[object]]) -> str:
+    """Format sale lines for a message, with spaces between values and semicolons between lines."""
     return "; ".join(" ".join(map(str, line)) for line in lines)

@@ -1,4 +1,4 @@
-"""Receipts and the day's total beside the sales that they are about."""
+"""Checks the receipts and daily totals that a periodic background job creates from the sales."""
 
 from __future__ import annotations
 
@@ -24,18 +24,18 @@ from holdfast_examples.jewelry_shop.binding.sales.opening import migrations
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-_RATES = ("10.00", "8.25", "0.00", "19.00")  # percent, used in turn: every sum is another
-_MOST = 3  # pieces of one sale
-_SOON_S = 2.0  # seconds between two looks that nothing changes any more: quicker than the sweep that makes receipts
-_SWEPT_S = 7.0  # seconds in which whatever makes receipts looks for sales without one at least once more
-_NO_TABLE = "42P01"
-# One row per sale of the shop with what hangs on it; the receipts that hang on no completed sale of the shop follow.
-_SALES = """
+_TAX_RATES = ("10.00", "8.25", "0.00", "19.00")  # in percent; used in turn, so that the totals differ
+_MAX_QUANTITY = 3  # per sale
+_POLL_S = 2.0  # shorter than the interval of the job that creates receipts
+_SWEPT_S = 7.0  # long enough for that job to run at least once more
+_UNDEFINED_TABLE = "42P01"  # a SQLSTATE
+# One row for each sale of the shop, with a summary of its receipts.
+_SALES_SQL = """
 SELECT s.id, s.total, s.status, (s.created_at AT TIME ZONE 'UTC')::date::text AS day, count(r.id) AS receipts,
        coalesce(bool_and(r.tenant_id = s.tenant_id), true) AS own, min(r.number) AS number
 FROM sales s LEFT JOIN receipts r ON r.sale_id = s.id WHERE s.tenant_id = %s GROUP BY s.id
 """
-_LOOSE = """
+_ORPHANED_RECEIPTS_SQL = """
 SELECT count(*) AS number FROM receipts r LEFT JOIN sales s ON s.id = r.sale_id AND s.status = 'COMPLETED'
 WHERE r.tenant_id = %s AND (s.id IS NULL OR s.tenant_id <> r.tenant_id)
 """
@@ -46,131 +46,152 @@ class Round:
     """Sales that were made one after the other."""
 
     store: Store
-    confirmed: Mapping[str, Decimal]  # id and total, as the customers were told
-    at: float  # when the last one was confirmed, on the suite's clock
+    confirmed: Mapping[str, Decimal]  # the confirmed total, by sale id
+    at: float  # time.monotonic() when the last sale was confirmed
 
 
 def make_sales(store: Store, number: int) -> Round:
-    """So many sales of different sums. Raises Broken when one is refused."""
+    """Make `number` sales with varying totals. Raise Broken if the shop rejects one."""
     confirmed = {}
     for index in range(number):
-        answer = store.sell((store.pieces[0], index % _MOST + 1), tax=_RATES[index % len(_RATES)])
-        expect(answer, answered(201), "A sale was not completed")
-        confirmed[str(answer.json_field("id"))] = Decimal(str(answer.json_field("total")))
+        response = store.sell((store.pieces[0], index % _MAX_QUANTITY + 1), tax=_TAX_RATES[index % len(_TAX_RATES)])
+        expect(response, answered(201), "A sale was not completed")
+        confirmed[str(response.json_field("id"))] = Decimal(str(response.json_field("total")))
     return Round(store, confirmed, time.monotonic())
 
 
 @dataclass(frozen=True, slots=True)
 class Slips:
-    """What is stored of sales and receipts, and what the shop says of the days."""
+    """A shop's stored sales and receipts, and its daily sales reports."""
 
     confirmed: Mapping[str, Decimal]
     sales: Sequence[Mapping[str, Any]]
     loose: int  # receipts that belong to no completed sale of the shop
-    days: Mapping[str, Mapping[str, Any]]  # what the shop's report tells of each day
-    unreadable: str = ""  # why receipts could not even be looked up
-    causes: Sequence[str] = ()  # what else is wrong, where something is missing
+    days: Mapping[str, Mapping[str, Any]]  # the shop's sales report, by date
+    unreadable: str = ""  # the error, if the receipts could not be queried
+    causes: Sequence[str] = ()  # other problems that may explain missing receipts
 
     def __str__(self) -> str:
         with_one = sum(row["receipts"] == 1 for row in self.sales)
-        return f"{with_one} of {len(self.sales)} sales with one receipt; the report tells {format_value(self.days)}"
+        return f"{with_one} of {len(self.sales)} sales with one receipt; daily reports: {format_value(self.days)}"
 
 
-def read(system: Shop, sold: Round) -> Slips:
-    """Sales and receipts from the database, the days' figures from the shop."""
-    shop = sold.store.shop.tenant_id
+def read(system: Shop, batch: Round) -> Slips:
+    """Read the shop's sales and receipts from the database, and its daily sales reports from the API."""
+    shop = batch.store.shop.tenant_id
     try:
-        rows = system.truth.ask(_SALES, [shop])
-        loose = int(system.truth.ask(_LOOSE, [shop])[0]["number"])
-    except SqlError as failed:
-        if failed.sqlstate != _NO_TABLE:
+        rows = system.truth.ask(_SALES_SQL, [shop])
+        orphaned = int(system.truth.ask(_ORPHANED_RECEIPTS_SQL, [shop])[0]["number"])
+    except SqlError as error:
+        if error.sqlstate != _UNDEFINED_TABLE:
             raise
         causes = migrations(system)
-        return Slips(sold.confirmed, [], 0, {}, f"receipts cannot be looked up: {failed.error}", causes)
-    days = {day: _report(sold.store, day) for day in sorted({str(row["day"]) for row in rows})}
-    return Slips(sold.confirmed, rows, loose, days)
+        return Slips(batch.confirmed, [], 0, {}, f"receipts cannot be looked up: {error.error}", causes)
+    days = {day: _fetch_daily_report(batch.store, day) for day in sorted({str(row["day"]) for row in rows})}
+    return Slips(batch.confirmed, rows, orphaned, days)
 
 
-def _report(store: Store, day: str) -> Mapping[str, Any]:
-    answer = store.owner.day(day)
-    if answer.status != 200 or not isinstance(answer.body, dict):
-        raise Unknown(f"the shop does not tell the figures of {day}: {answer.describe_error()}")
-    return answer.body
+def _fetch_daily_report(store: Store, day: str) -> Mapping[str, Any]:
+    """Return the shop's sales report for a date. Raise Unknown if the request fails."""
+    response = store.owner.day(day)
+    if response.status != 200 or not isinstance(response.body, dict):
+        raise Unknown(f"the request for the sales report of {day} failed: {response.describe_error()}")
+    return response.body
 
 
 def have_one_receipt_each() -> ComplaintMatcher[Slips]:
-    """Matches when sales and receipts are joined one to one, and the stored sales are those that were confirmed."""
+    """Match if sales and receipts correspond one to one, and the stored sales are exactly the confirmed ones."""
 
-    def complaints(seen: Slips) -> list[str]:
-        if seen.unreadable:
-            return [seen.unreadable]
-        completed = [row for row in seen.sales if row["status"] == "COMPLETED"]
-        without = sum(row["receipts"] == 0 for row in completed)
-        several = sum(row["receipts"] > 1 for row in completed)
-        found = [f"{without} of {len(completed)} sales have no receipt"] if without else []
-        found += [f"{several} of {len(completed)} sales have more than one receipt"] if several else []
-        found += ["a receipt belongs to another shop than its sale"] if not all(row["own"] for row in completed) else []
-        found += [f"{seen.loose} receipts belong to no completed sale"] if seen.loose else []
+    def complaints(snapshot: Slips) -> list[str]:
+        if snapshot.unreadable:
+            return [snapshot.unreadable]
+        completed = [row for row in snapshot.sales if row["status"] == "COMPLETED"]
+        without_receipt = sum(row["receipts"] == 0 for row in completed)
+        with_several = sum(row["receipts"] > 1 for row in completed)
+        problems = []
+        if without_receipt:
+            problems.append(f"{without_receipt} of {len(completed)} sales have no receipt")
+        if with_several:
+            problems.append(f"{with_several} of {len(completed)} sales have more than one receipt")
+        if not all(row["own"] for row in completed):
+            problems.append("a receipt belongs to another shop than its sale")
+        if snapshot.loose:
+            problems.append(f"{snapshot.loose} receipts belong to no completed sale")
         numbers = [row["number"] for row in completed if row["receipts"]]
-        found += ["two receipts have the same number"] if len(set(numbers)) < len(numbers) else []
+        if len(set(numbers)) < len(numbers):
+            problems.append("two receipts have the same number")
         stored = {str(row["id"]): Decimal(str(row["total"])) for row in completed}
-        return found + ([] if stored == dict(seen.confirmed) else ["the stored sales are not the confirmed ones"])
+        if stored != dict(snapshot.confirmed):
+            problems.append("the stored sales are not the confirmed ones")
+        return problems
 
     return without_complaints("exactly one receipt for each confirmed sale, and no other", complaints)
 
 
 def add_up_to_the_day() -> ComplaintMatcher[Slips]:
-    """Matches when the shop's report of each day tells number and sum of that day's stored sales."""
+    """Match if each daily report has the count and the total of that day's stored sales."""
 
-    def complaints(seen: Slips) -> list[str]:
-        found = [] if seen.days else [seen.unreadable or "there is no day to look at"]
-        for day, told in seen.days.items():
-            rows = [row for row in seen.sales if row["day"] == day and row["status"] == "COMPLETED"]
+    def complaints(snapshot: Slips) -> list[str]:
+        problems = (
+            [] if snapshot.days else [snapshot.unreadable or "no sale is stored, so there is no daily report to check"]
+        )
+        for day, report in snapshot.days.items():
+            rows = [row for row in snapshot.sales if row["day"] == day and row["status"] == "COMPLETED"]
             total = sum((Decimal(str(row["total"])) for row in rows), Decimal())
-            if Decimal(str(told["total"])) != total:
-                found.append(f"the day's total of {day} is {told['total']}, its sales sum up to {total}")
+            if Decimal(str(report["total"])) != total:
+                problems.append(f"the reported total for {day} is {report['total']}, but its sales add up to {total}")
             for name in ("sales", "receipts"):
-                if int(told[name]) != len(rows):
-                    found.append(f"the report of {day} counts {told[name]} {name}, {len(rows)} are stored")
-        return found
+                if int(report[name]) != len(rows):
+                    problems.append(f"the report of {day} counts {report[name]} {name} instead of {len(rows)}")
+        return problems
 
-    return without_complaints("number and sum of the day's sales in its report", complaints)
+    return without_complaints("the right count and total of sales in each daily report", complaints)
 
 
 def demand_receipts(world: World, limit: float) -> None:
-    """Raises Broken unless each sale has exactly one receipt `limit` s after the last one."""
-    _demand(world, have_one_receipt_each(), limit, f"Not every sale has exactly one receipt within {limit:g} s")
+    """Raise Broken unless each sale has exactly one receipt within `limit` seconds after the last sale."""
+    _wait_for_receipts(
+        world, have_one_receipt_each(), limit, f"Not every sale has exactly one receipt within {limit:g} s"
+    )
 
 
 def demand_day_total(world: World, limit: float) -> None:
-    """Raises Broken unless the day's total equals the sum of its sales `limit` s after the last one."""
-    _demand(world, add_up_to_the_day(), limit, f"The day's total is not the sum of its sales within {limit:g} s")
+    """Raise Broken unless the daily report matches the day's sales within `limit` seconds after the last sale."""
+    _wait_for_receipts(
+        world, add_up_to_the_day(), limit, f"The day's total is not the sum of its sales within {limit:g} s"
+    )
 
 
-def _demand(world: World, matcher: ComplaintMatcher[Slips], limit: float, reason: str) -> None:
-    sold, system = world.things.get(Round), shop_of(world)
+def _wait_for_receipts(world: World, matcher: ComplaintMatcher[Slips], limit: float, reason: str) -> None:
+    """Poll sales and receipts until they match. Raise Broken with `reason` at `limit` seconds after the last sale."""
+    batch, system = world.things.get(Round), shop_of(world)
 
-    def complaints(seen: Slips) -> list[str]:
-        return [*matcher.complaints(seen), *seen.causes]
+    def complaints(snapshot: Slips) -> list[str]:
+        return [*matcher.complaints(snapshot), *snapshot.causes]
 
-    def look(_: Deadline) -> Slips:
-        seen = read(system, sold)
-        return seen if matcher.matches(seen) else replace(seen, causes=[*seen.causes, *missing_hands(system)])
+    def poll(_: Deadline) -> Slips:
+        snapshot = read(system, batch)
+        if matcher.matches(snapshot):
+            return snapshot
+        return replace(snapshot, causes=[*snapshot.causes, *missing_hands(system)])
 
-    named: ComplaintMatcher[Slips] = without_complaints(str(matcher), complaints)
-    world.eventually(look, named, max(0.0, limit - (time.monotonic() - sold.at)), reason)
+    with_causes: ComplaintMatcher[Slips] = without_complaints(str(matcher), complaints)
+    world.eventually(poll, with_causes, max(0.0, limit - (time.monotonic() - batch.at)), reason)
 
 
 def missing_hands(system: Shop) -> list[str]:
-    """What is wrong with those who do the periodic work."""
-    return [text for part in ("scheduler", "background worker") for text in system.parts.state(part).complaints()]
+    """Return the problems of the scheduler and worker workloads, such as missing replicas."""
+    problems: list[str] = []
+    for workload in ("scheduler", "background worker"):
+        problems.extend(system.parts.state(workload).complaints())
+    return problems
 
 
 def demand_unchanged(world: World) -> None:
-    """Raises Broken when receipts or totals change once more after everything was right."""
-    sold, receipts, total = world.things.get(Round), have_one_receipt_each(), add_up_to_the_day()
+    """Raise Broken unless the receipts and daily totals stay correct through another run of their background job."""
+    batch, receipts, total = world.things.get(Round), have_one_receipt_each(), add_up_to_the_day()
     both: ComplaintMatcher[Slips] = without_complaints(
-        "receipts and totals as they were", lambda seen: [*receipts.complaints(seen), *total.complaints(seen)]
+        "unchanged receipts and totals", lambda snapshot: [*receipts.complaints(snapshot), *total.complaints(snapshot)]
     )
     reason = "Receipts or the day's total changed although nothing was sold"
-    throughout(lambda _: read(shop_of(world), sold), both, _SWEPT_S, reason, every=_SOON_S)
+    throughout(lambda _: read(shop_of(world), batch), both, _SWEPT_S, reason, every=_POLL_S)

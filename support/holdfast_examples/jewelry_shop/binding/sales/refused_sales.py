@@ -1,4 +1,4 @@
-"""Sales that cannot be completed: each is one mistake away from a good one, and must leave no trace."""
+"""Sends invalid sales, each with exactly one mistake. The shop must reject them without storing anything."""
 
 from __future__ import annotations
 
@@ -15,65 +15,73 @@ from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
-_FEW = 2  # pieces of the second kind: a line of three cannot be served
-_CULPRIT = "a refused sale"
-_SWEPT_S = 5.0  # seconds in which the background would have made a receipt for a sale that should not be there
+_BAND_QUANTITY = 2  # so that a sale of three exceeds the stock
+_ACTION = "a refused sale"
+_SWEPT_S = 5.0  # by then, a wrongly stored sale would also have got a receipt
 
 
-def _line(piece: Piece, quantity: int = 1) -> Body:
+def _sale_line(piece: Piece, quantity: int = 1) -> Body:
     return {"inventory_item_id": piece.id, "quantity": quantity}
 
 
 @dataclass(frozen=True, slots=True)
-class _Counter:
-    """What lies on the counter: plenty of one ring at 750.00, and few bands."""
+class _SaleFixture:
+    """The till and the items for invalid sales: a well-stocked ring at 750.00, and a band with little stock."""
 
     till: str
     ring: Piece
     band: Piece
 
-    def split(self, paid: str) -> Body:
-        """A sale of one ring, 825.00 with tax, paid in two parts."""
-        parts = [{"method": "CASH", "amount": "400.00"}, {"method": "CARD", "amount": paid}]
-        return order(self.till, [_line(self.ring)], payment_method="SPLIT", split_payments=parts)
+    def split(self, card_amount: str) -> Body:
+        """Build a sale of one ring for 825.00 including tax, paid with 400.00 in cash and `card_amount` by card."""
+        parts = [{"method": "CASH", "amount": "400.00"}, {"method": "CARD", "amount": card_amount}]
+        return order(self.till, [_sale_line(self.ring)], payment_method="SPLIT", split_payments=parts)
 
 
-def _unknown() -> str:
+def _random_id() -> str:
     return str(uuid.uuid4())
 
 
-# The mistakes by the words of the feature.
-_MISTAKES: Mapping[str, Callable[[_Counter], Body]] = {
-    "more rings than are in stock": lambda at: order(at.till, [_line(at.ring), _line(at.band, _FEW + 1)]),
-    "an unknown till": lambda at: order(_unknown(), [_line(at.ring), _line(at.band)]),
-    "a quantity of zero": lambda at: order(at.till, [_line(at.band), _line(at.ring, 0)]),
-    "a quantity below zero": lambda at: order(at.till, [_line(at.band), _line(at.ring, -1)]),
-    "no goods at all": lambda at: order(at.till, []),
-    "payments below the total": lambda at: at.split("424.99"),
-    "payments above the total": lambda at: at.split("425.01"),
-    "the same goods on two lines": lambda at: order(at.till, [_line(at.ring), _line(at.ring)]),
-    "unknown goods": lambda at: order(at.till, [_line(at.ring), {"inventory_item_id": _unknown(), "quantity": 1}]),
-    "a discount higher than the price": lambda at: order(
-        at.till, [_line(at.ring)], discount_type="FIXED", discount_value="750.01"
+# Builds the request body for each mistake that a feature can name.
+_MISTAKES: Mapping[str, Callable[[_SaleFixture], Body]] = {
+    "more rings than are in stock": lambda fixture: order(
+        fixture.till, [_sale_line(fixture.ring), _sale_line(fixture.band, _BAND_QUANTITY + 1)]
+    ),
+    "an unknown till": lambda fixture: order(_random_id(), [_sale_line(fixture.ring), _sale_line(fixture.band)]),
+    "a quantity of zero": lambda fixture: order(fixture.till, [_sale_line(fixture.band), _sale_line(fixture.ring, 0)]),
+    "a quantity below zero": lambda fixture: order(
+        fixture.till, [_sale_line(fixture.band), _sale_line(fixture.ring, -1)]
+    ),
+    "no goods at all": lambda fixture: order(fixture.till, []),
+    "payments below the total": lambda fixture: fixture.split("424.99"),
+    "payments above the total": lambda fixture: fixture.split("425.01"),
+    "the same goods on two lines": lambda fixture: order(
+        fixture.till, [_sale_line(fixture.ring), _sale_line(fixture.ring)]
+    ),
+    "unknown goods": lambda fixture: order(
+        fixture.till, [_sale_line(fixture.ring), {"inventory_item_id": _random_id(), "quantity": 1}]
+    ),
+    "a discount higher than the price": lambda fixture: order(
+        fixture.till, [_sale_line(fixture.ring)], discount_type="FIXED", discount_value="750.01"
     ),
 }
 
 
 def enter_mistakes(world: World, table: Any) -> InvalidRequests:
-    """The mistakes of the table, in the scenario's shop."""
+    """Send one invalid sale to the scenario's shop for each mistake in the step's table."""
     return try_impossible_sales(shop_of(world), world.things.get(Store), mistakes_of(table, _MISTAKES))
 
 
-def try_impossible_sales(system: Shop, store: Store, names: Sequence[str]) -> InvalidRequests:
-    """Tries each sale once, through the public entrance, in a shop with two kinds of goods.
+def try_impossible_sales(system: Shop, store: Store, mistakes: Sequence[str]) -> InvalidRequests:
+    """Send one invalid sale through the ingress for each of the named mistakes.
 
-    What is stored is looked at after each of them, so that a trace is known by its mistake, and once more later.
+    The database is checked after each sale, so that a change can be traced to its mistake, and once more later.
     """
-    counter = _Counter(store.shop.terminal_id, store.pieces[0], store.stock("BAND", "19.99", _FEW))
-    since_all, traces = watch(system.truth, store.shop.tenant_id, _CULPRIT), []
-    tried = []
-    for name in names:
-        since = watch(system.truth, store.shop.tenant_id, _CULPRIT)
-        tried.append(InvalidRequest(f"a sale with {name}", store.till.place(_MISTAKES[name](counter))))
-        traces += [f"{name}: {text}" for text in since()]
-    return InvalidRequests("A sale with a mistake", tried, lambda: [*traces, *since_all()], _SWEPT_S)
+    fixture = _SaleFixture(store.shop.terminal_id, store.pieces[0], store.stock("BAND", "19.99", _BAND_QUANTITY))
+    all_changes, traces = watch(system.truth, store.shop.tenant_id, _ACTION), []
+    requests = []
+    for mistake in mistakes:
+        new_changes = watch(system.truth, store.shop.tenant_id, _ACTION)
+        requests.append(InvalidRequest(f"a sale with {mistake}", store.till.place(_MISTAKES[mistake](fixture))))
+        traces += [f"{mistake}: {text}" for text in new_changes()]
+    return InvalidRequests("A sale with a mistake", requests, lambda: [*traces, *all_changes()], _SWEPT_S)

@@ -1,4 +1,4 @@
-"""Sales over the counter: what is left, what is stored of them, and the day of which they are a part."""
+"""Makes a sale, and checks its amounts, its stored rows and the remaining stock."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from holdfast_examples.jewelry_shop.binding.sales.visibility import ReplicaVisib
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 
-_VALUES_OF_A_SALE = ("sale_number", "subtotal", "total", "status", "payment_method")
-_VALUES_OF_A_LINE = ("quantity", "unit_price", "discount", "subtotal")
+_SALE_FIELDS = ("sale_number", "subtotal", "total", "status", "payment_method")
+_LINE_FIELDS = ("quantity", "unit_price", "discount", "subtotal")
 
 
 @dataclass(frozen=True, slots=True)
 class Selling(Sale):
-    """An attempt to sell pieces of one kind."""
+    """A request to sell some units of one item, with its response."""
 
     store: Store
     piece: Piece
@@ -35,94 +35,102 @@ class Selling(Sale):
     answer: HttpResponse
 
     def beside_stored(self, world: World) -> Comparison:
-        """The sale as it was confirmed, beside the database and what every instance of the application shows."""
+        """Compare the sale's confirmation with the database and with what every application pod returns."""
         expect(self.answer, answered(201), "The sale was not confirmed")
         return same_everywhere(shop_of(world), self)
 
 
 def sell(store: Store, number: int, tax: Decimal) -> Selling:
-    """One attempt to sell pieces of the shop's first kind."""
+    """Try to sell `number` units of the shop's first item, with `tax` percent tax."""
     piece = store.pieces[0]
     return Selling(store, piece, number, store.sell((piece, number), tax=f"{tax:.2f}"))
 
 
-def demand_completed(selling: Selling, limit: float, table: Any) -> None:
-    """Raises Broken unless the sale was confirmed in time with the sums of this table of one row."""
+def demand_completed(sale: Selling, limit: float, table: Any) -> None:
+    """Raise Broken unless the sale was confirmed within `limit` seconds, with the amounts in the step's table."""
     if table is None or len(table.rows) != 1:
-        raise Unknown("the sentence needs a table of one row")
+        raise Unknown("the step needs a table with exactly one row")
     sums: Mapping[str, str] = dict(zip(table.headings, table.rows[0].cells, strict=True))
-    expect(selling.answer, answered_within(201, limit), "The sale was not completed in time")
-    expect(selling.answer, tells(status="COMPLETED", **sums), "The sums of the sale are wrong")
+    expect(sale.answer, answered_within(201, limit), "The sale was not completed in time")
+    expect(sale.answer, tells(status="COMPLETED", **sums), "The amounts of the sale are wrong")
 
 
-def number_of(system: Shop, selling: Selling) -> Comparison:
-    """The sale's number has the agreed form, with the day, and occurs once in the shop."""
-    number = str(selling.answer.json_field("sale_number"))
-    shop = selling.store.shop.tenant_id
+def number_of(system: Shop, sale: Selling) -> Comparison:
+    """Check that the sale's number is unique in the shop, and has the form SALE-YYYYMMDD-NNNNNN with today's date."""
+    number = str(sale.answer.json_field("sale_number"))
+    shop = sale.store.shop.tenant_id
     rows = system.truth.ask("SELECT id FROM sales WHERE tenant_id = %s AND sale_number = %s", [shop, number])
-    found = [] if len(rows) == 1 else [f"{len(rows)} sales are stored under {number}"]
+    problems = [] if len(rows) == 1 else [f"{len(rows)} sales are stored under {number}"]
     if not re.fullmatch(r"SALE-\d{8}-\d{6}", number):
-        found.append(f"{number} is not of the form SALE-YYYYMMDD-NNNNNN")
+        problems.append(f"{number} is not of the form SALE-YYYYMMDD-NNNNNN")
     elif abs((system.cluster.now().date() - datetime.strptime(number[5:13], "%Y%m%d").date()).days) > 1:
-        found.append(f"{number} names another day")  # one day off is midnight passing by
-    return Comparison("the number", found)
+        problems.append(f"{number} does not have today's date")  # one day off is allowed, for runs around midnight
+    return Comparison("the number", problems)
 
 
-def copies_of(system: Installation, selling: Selling) -> ReplicaVisibility:
-    """On which followers a confirmed sale is visible. Raises Broken when it was not confirmed at all."""
-    expect(selling.answer, answered(201), "The sale was not confirmed")
-    return visibility.copies_of(system, "SELECT id FROM sales WHERE id = %s", selling.answer.json_field("id"))
+def copies_of(system: Installation, sale: Selling) -> ReplicaVisibility:
+    """Return which database replicas have the sale. Raise Broken if the sale was not confirmed."""
+    expect(sale.answer, answered(201), "The sale was not confirmed")
+    return visibility.copies_of(system, "SELECT id FROM sales WHERE id = %s", sale.answer.json_field("id"))
 
 
 def remaining(system: Shop, store: Store, piece: Piece) -> Remaining:
-    """Asks the shop, and the database."""
-    shown = store.till.item(piece.id)
-    expect(shown, answered(200), "The shop does not show its goods")
-    return Remaining(piece.opening, int(shown.json_field("quantity")), int(system.truth.item(piece.id)[0]["quantity"]))
+    """Return an item's initial quantity, and its current quantity according to the API and to the database."""
+    response = store.till.item(piece.id)
+    expect(response, answered(200), "The shop does not show its goods")
+    return Remaining(
+        piece.opening, int(response.json_field("quantity")), int(system.truth.item(piece.id)[0]["quantity"])
+    )
 
 
 def rings_left(world: World) -> Remaining:
-    """Of the kind that the scenario's shop has."""
+    """Return the initial and the current stock of the item that an earlier step added to the scenario's shop."""
     return remaining(shop_of(world), world.things.get(Store), world.things.get(Piece))
 
 
-def stored_sale(system: Shop, selling: Selling) -> Comparison:
-    """Sale and lines are stored exactly once and equal what the customer was told, field by field."""
-    told = spelt_alike(selling.answer.body, discount_amount="discount")
-    rows, lines = system.truth.sale(told["id"]), system.truth.lines(told["id"])
-    if len(rows) != 1 or len(lines) != len(told["items"]):
-        return Comparison("the sale", [f"confirmed sale is stored {len(rows)} times, with {len(lines)} lines"])
-    found = differences(told, rows[0], [*_VALUES_OF_A_SALE, "discount_amount", "tax"])
-    ids = {"tenant_id": selling.store.shop.tenant_id, "terminal_id": told["terminal"], "branch_id": told["branch"]}
-    found += differences({**ids, "employee_id": told["employee"]}, rows[0], [*ids, "employee_id"])
-    for line, row in zip(told["items"], lines, strict=True):
-        found += differences(line, row, _VALUES_OF_A_LINE)
-        found += differences({"inventory_item_id": line["inventory_item"]}, row, ["inventory_item_id"])
-    return Comparison("the sale", found)
-
-
-def same_everywhere(system: Shop, selling: Selling) -> Comparison:
-    """The database has the sale as it was confirmed, and every instance of the application shows it so.
-
-    Where instances may not be asked one by one, the public entrance is.
+def stored_sale(system: Shop, sale: Selling) -> Comparison:
+    """Compare the sale's confirmation, field by field, with its rows in the database, which must exist
+    exactly once.
     """
-    told, till = selling.answer.body, selling.store.till
+    confirmation = spelt_alike(sale.answer.body, discount_amount="discount")
+    rows, lines = system.truth.sale(confirmation["id"]), system.truth.lines(confirmation["id"])
+    if len(rows) != 1 or len(lines) != len(confirmation["items"]):
+        return Comparison("the sale", [f"confirmed sale is stored {len(rows)} times, with {len(lines)} lines"])
+    problems = differences(confirmation, rows[0], [*_SALE_FIELDS, "discount_amount", "tax"])
+    ids = {
+        "tenant_id": sale.store.shop.tenant_id,
+        "terminal_id": confirmation["terminal"],
+        "branch_id": confirmation["branch"],
+    }
+    problems += differences({**ids, "employee_id": confirmation["employee"]}, rows[0], [*ids, "employee_id"])
+    for line, row in zip(confirmation["items"], lines, strict=True):
+        problems += differences(line, row, _LINE_FIELDS)
+        problems += differences({"inventory_item_id": line["inventory_item"]}, row, ["inventory_item_id"])
+    return Comparison("the sale", problems)
+
+
+def same_everywhere(system: Shop, sale: Selling) -> Comparison:
+    """Compare the sale's confirmation with the database and with what every application pod returns.
+
+    If the profile does not allow direct access to pods, read the sale through the ingress instead.
+    """
+    confirmation, till = sale.answer.body, sale.store.till
     if system.profile.lacks.instance_access:
-        everywhere = {"the entrance": till.sale(told["id"])}
+        responses = {"the ingress": till.sale(confirmation["id"])}
     else:
-        everywhere = system.every_instance(lambda pod: system.at_instance(till, pod).sale(told["id"]))
-    found = list(stored_sale(system, selling).differences)
-    for name, shown in everywhere.items():
-        if shown.status != 200:
-            found.append(f"{name}: {shown.describe_error()}")
+        responses = system.every_instance(lambda pod: system.at_instance(till, pod).sale(confirmation["id"]))
+    problems = list(stored_sale(system, sale).differences)
+    for name, response in responses.items():
+        if response.status != 200:
+            problems.append(f"{name}: {response.describe_error()}")
         else:
-            found += [f"{name}: {text}" for text in differences(told, shown.body, _VALUES_OF_A_SALE)]
-    return Comparison("the sale", found)
+            problems += [f"{name}: {text}" for text in differences(confirmation, response.body, _SALE_FIELDS)]
+    return Comparison("the sale", problems)
 
 
 @dataclass(frozen=True, slots=True)
 class WorkingDay:
-    """A day from sign-in to a stored sale, and how long it took."""
+    """The first sale of a new shop, the remaining stock, and the time from creating the shop to reading the sale."""
 
     selling: Selling
     remaining: Remaining
@@ -133,29 +141,31 @@ class WorkingDay:
 
 
 def go_through_working_day(system: Shop, company: str, clock: Callable[[], float] | None = None) -> WorkingDay:
-    """Opens a shop, signs in, takes goods into stock, sells one and reads it back, all under the public name.
+    """Create a shop, sign in, add stock, make a sale and read it back through the ingress, and time all of that.
 
-    Raises Broken with the shop's own cause at the first thing that is refused.
+    Raise Broken as soon as the shop rejects a request.
     """
     system.demand_new_shops()
     clock = clock or system.busy_seconds
     started = clock()
     store = system.open_store(company)
-    piece = store.stock("RING", "750.00", 10)  # ten pieces: what the journey promises to bring down to nine
-    answer = store.sell((piece, 1))
-    expect(answer, answered(201), "The sale of the working day was not confirmed")
-    shown = store.till.sale(str(answer.json_field("id")))
-    expect(shown, answered(200), "The sale of the working day cannot be read back")
+    piece = store.stock("RING", "750.00", 10)  # `succeeds_within` expects nine to remain
+    response = store.sell((piece, 1))
+    expect(response, answered(201), "The first sale of the new shop was not confirmed")
+    read_back = store.till.sale(str(response.json_field("id")))
+    expect(read_back, answered(200), "The first sale of the new shop cannot be read back")
     seconds = clock() - started
-    return WorkingDay(Selling(store, piece, 1, answer), remaining(system, store, piece), seconds)
+    return WorkingDay(Selling(store, piece, 1, response), remaining(system, store, piece), seconds)
 
 
 def succeeds_within(seconds: float) -> ComplaintMatcher[WorkingDay]:
-    """Matches a day that lowered the stock by its one sale, in time."""
-    stock = leaves(9)  # of the ten that the day begins with
+    """Match if creating a shop and making its first sale took at most `seconds`, and reduced the stock by one."""
+    stock = leaves(9)  # of the initial ten
 
-    def complaints(day: WorkingDay) -> list[str]:
-        found = stock.complaints(day.remaining)
-        return [*found, f"the day took {day.seconds:.1f} s"] if day.seconds > seconds else [*found]
+    def complaints(result: WorkingDay) -> list[str]:
+        problems = list(stock.complaints(result.remaining))
+        if result.seconds > seconds:
+            problems.append(f"creating the shop and making its first sale took {result.seconds:.1f} s")
+        return problems
 
-    return without_complaints(f"a whole working day within {seconds:g} s", complaints)
+    return without_complaints(f"a new shop and its first sale within {seconds:g} s", complaints)

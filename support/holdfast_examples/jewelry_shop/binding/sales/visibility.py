@@ -11,7 +11,7 @@ from holdfast_examples.common.binding import stores
 
 @dataclass(frozen=True, slots=True)
 class ReplicaVisibility:
-    """On which replicas a stored row is visible."""
+    """The names of all database replicas, and of those that have a given row."""
 
     followers: Sequence[str]
     have_it: Sequence[str]
@@ -21,13 +21,16 @@ class ReplicaVisibility:
 
 
 def copies_of(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
+    """Run the SQL query on every database replica, and return which of them have a matching row."""
     pods = stores.postgres(system).followers()
-    found = stores.replicas_with_rows(system, pods, query, *parameters)
-    return ReplicaVisibility([pod.name for pod in pods], found)
+    with_row = stores.replicas_with_rows(system, pods, query, *parameters)
+    return ReplicaVisibility([pod.name for pod in pods], with_row)
 
 
 def is_visible_on(number: int) -> ComplaintMatcher[ReplicaVisibility]:
-    def complaints(copies: ReplicaVisibility) -> list[str]:
-        return [] if len(copies.followers) == len(copies.have_it) == number else [str(copies)]
+    """Match if the database has exactly `number` replicas, and all of them have the row."""
+
+    def complaints(visibility: ReplicaVisibility) -> list[str]:
+        return [] if len(visibility.followers) == len(visibility.have_it) == number else [str(visibility)]
 
     return without_complaints(f"visible on {number} replicas", complaints)

@@ -1,1 +1,1 @@
-"""Who is let in, by token and with a browser."""
+"""Checks of the shop's authentication, with API tokens and with browser sessions."""

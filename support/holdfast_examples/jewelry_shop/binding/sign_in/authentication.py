@@ -1,4 +1,4 @@
-"""Who is let in: sign-ins at one instance and at all others, wrong passwords, forged sign-ins."""
+"""Checks that a token from one pod is valid at all others, and that wrong passwords and forged tokens fail."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
-_TWO = 2  # instances at least: with one there is nobody else to honour a sign-in
-_CULPRIT = "a refused call"  # which may leave nothing, not even the time of a sign-in
-_EACH = 4  # an instance has several processes; so many questions reach each of them, as a rule
+_MIN_PODS = 2  # one to issue a token, and another to accept it
+_ACTION = "a refused call"  # it must change nothing, not even the time of the last sign-in
+_REQUESTS_PER_POD = 4  # usually enough to reach each of a pod's processes
 
 
 @dataclass(frozen=True, slots=True)
 class Honoured:
-    """A sign-in made at one instance and used at another: who answered, and what."""
+    """The result of sending a token that one pod has issued to the same or another pod."""
 
     made_at: str
     used_at: str
@@ -32,121 +32,137 @@ class Honoured:
 
 @dataclass(frozen=True, slots=True)
 class SignInsEverywhere:
-    """Every sign-in at every instance, and whether the shop's common key is there."""
+    """The results of sending each pod's token to every pod."""
 
     uses: Sequence[Honoured]
     instances: int
-    missing_key: str  # name of the key that all instances should share, empty when it is there
+    missing_key: str  # the name of the shared signing key if it is missing, and otherwise empty
 
     def __str__(self) -> str:
-        return f"{len(self.uses)} uses at {self.instances} instances"
+        return f"{len(self.uses)} requests with tokens to {self.instances} pods"
 
 
 def sign_in_everywhere(system: Shop, person: Person) -> SignInsEverywhere:
-    """Somebody signs in at each instance and uses each sign-in at each of them.
+    """Sign the user in at each application pod, and send each of the tokens to every pod.
 
-    Raises Unknown when an instance does not let the person in at all, or there is only one.
+    Raise Unknown if a sign-in fails, or fewer than two pods are ready.
     """
     pods = system.parts.ready_pods("application")
-    if len(pods) < _TWO:
-        raise Unknown(f"{len(pods)} instances of the application are ready: nobody else can honour a sign-in")
+    if len(pods) < _MIN_PODS:
+        raise Unknown(
+            f"{len(pods)} pods of the application are ready, but two are needed to test a sign-in across pods"
+        )
     sessions = {pod.name: Visitor(system.instance(pod)).session(person) for pod in pods}
-    uses = [_use(system, person, made, session, pod) for made, session in sessions.items() for pod in pods * _EACH]
-    return SignInsEverywhere(uses, len(pods), _missing_key(system))
+    uses = []
+    for issuer, session in sessions.items():
+        for pod in pods * _REQUESTS_PER_POD:
+            uses.append(_use_token_at(system, person, issuer, session, pod))
+    return SignInsEverywhere(uses, len(pods), _missing_signing_key(system))
 
 
-def _use(system: Shop, person: Person, made_at: str, session: Session, pod: Pod) -> Honoured:
-    answer = system.at_instance(session, pod).profile()
-    served_by = answer.headers.get("x-served-by", pod.name)
+def _use_token_at(system: Shop, person: Person, issuer: str, session: Session, pod: Pod) -> Honoured:
+    """Send the token from the pod `issuer` to `pod`, and record whether that pod recognises the user."""
+    response = system.at_instance(session, pod).profile()
+    served_by = response.headers.get("x-served-by", pod.name)
     if system.own.served_by_header and served_by != pod.name:
-        raise Unknown(f"asked {pod.name}, {served_by} has answered: the instances cannot be told apart")
-    known = answer.status == 200 and answer.json_field("username") == person.username
-    return Honoured(made_at, pod.name, answer, known)
+        raise Unknown(f"a request to {pod.name} was served by {served_by}, so the pods cannot be tested one by one")
+    recognised = response.status == 200 and response.json_field("username") == person.username
+    return Honoured(issuer, pod.name, response, recognised)
 
 
-def _missing_key(system: Shop) -> str:
-    place = system.own.signing_key
+def _missing_signing_key(system: Shop) -> str:
+    """Return the name of the token signing key if it cannot be read from its Secret, or else an empty string."""
+    key_reference = system.own.signing_key
     try:
-        return "" if system.secret(place) else place.partition("/")[2]
+        return "" if system.secret(key_reference) else key_reference.partition("/")[2]
     except Unknown:
-        return place.partition("/")[2]
+        return key_reference.partition("/")[2]
 
 
 def are_valid_everywhere() -> ComplaintMatcher[SignInsEverywhere]:
-    """Matches when every instance took every sign-in for the one it is, wherever it was made."""
+    """Match if every pod recognised the user from every token, whichever pod had issued it."""
 
-    def complaints(seen: SignInsEverywhere) -> list[str]:
-        pairs = {(one.made_at, one.used_at): one for one in seen.uses if not one.recognised}
-        why = f"{seen.missing_key} missing: " if seen.missing_key else ""
-        if not pairs:
+    def complaints(sign_ins: SignInsEverywhere) -> list[str]:
+        failures = {(use.made_at, use.used_at): use.answer for use in sign_ins.uses if not use.recognised}
+        if not failures:
             return []
-        found = [
-            f"made at {made}, used at {used}: answered {one.answer.status}: {one.answer.describe_error()}"
-            for (made, used), one in pairs.items()
-        ]
-        strangers = all(made != used for made, used in pairs)
-        return [f"{why}sign-ins are valid on one instance only" if strangers else "sign-ins are not honoured", *found]
+        if all(issuer != receiver for issuer, receiver in failures):
+            cause = f"{sign_ins.missing_key} missing: " if sign_ins.missing_key else ""
+            problems = [f"{cause}sign-ins are valid on one instance only"]
+        else:
+            problems = ["a pod does not accept even its own tokens"]
+        for (issuer, receiver), response in failures.items():
+            problems.append(f"a token from {issuer} got {response.status} at {receiver}: {response.describe_error()}")
+        return problems
 
-    return without_complaints("every instance honours every sign-in", complaints)
+    return without_complaints("every pod accepts the tokens of every pod", complaints)
 
 
-# What is sent instead of the right name and password, by the words of the features.
+# Builds the sign-in request for each kind of wrong credentials that a feature can name.
 _CREDENTIALS: Mapping[str, Callable[[OpenShop], Body]] = {
-    "a wrong password": lambda shop: _as(shop, secrets.token_urlsafe(18)),  # as long as the right one
-    "the right password without its last character": lambda shop: _as(shop, shop.owner.password[:-1]),
-    "the right password and one more character": lambda shop: _as(shop, shop.owner.password + "1"),
-    "the password of a colleague": lambda shop: _as(shop, shop.employee.password),
+    "a wrong password": lambda shop: _owner_credentials(shop, secrets.token_urlsafe(18)),  # as long as the right one
+    "the right password without its last character": lambda shop: _owner_credentials(shop, shop.owner.password[:-1]),
+    "the right password and one more character": lambda shop: _owner_credentials(shop, shop.owner.password + "1"),
+    "the password of a colleague": lambda shop: _owner_credentials(shop, shop.employee.password),
     "an unknown name": lambda shop: {"username": f"{shop.slug}.nobody", "password": shop.owner.password},
     "no password": lambda shop: {"username": shop.owner.username},
     "no name": lambda shop: {"password": shop.owner.password},
 }
 
 
-def _as(shop: OpenShop, password: str) -> Body:
+def _owner_credentials(shop: OpenShop, password: str) -> Body:
+    """Build a sign-in request with the owner's user name and the given password."""
     return {"username": shop.owner.username, "password": password}
 
 
-# By the words of the features: with what somebody may pretend to be a shop's owner.
+# All wrong credentials and forged tokens that a feature can name.
 PRETENCES = (*_CREDENTIALS, *jwt.FORGERIES)
 
 
-def pretend(world: World, what: str) -> InvalidRequests:
-    """Signs in with wrong credentials, or uses the scenario's shop with a sign-in that is not genuine."""
-    return (sign_in_with if what in _CREDENTIALS else come_with)(shop_of(world), world.things.get(Store), what)
+def pretend(world: World, variant: str) -> InvalidRequests:
+    """Try to act as the shop's owner with the invalid credentials or token that `variant` names."""
+    system, store = shop_of(world), world.things.get(Store)
+    if variant in _CREDENTIALS:
+        return sign_in_with(system, store, variant)
+    return come_with(system, store, variant)
 
 
-def sign_in_with(system: Shop, store: Store, what: str) -> InvalidRequests:
-    """One attempt to sign in as the owner, with something wrong."""
-    if "colleague" in what and store.shop.employee.password == store.shop.owner.password:
-        raise Skipped("needs a salesperson with another password than the owner's (profile key own.shops)")
-    changes = watch(system.truth, store.shop.tenant_id, _CULPRIT)
-    answer = system.way.send("POST", SIGN_IN, _CREDENTIALS[what](store.shop))
-    return InvalidRequests(f"Signing in with {what}", [InvalidRequest(f"sign-in with {what}", answer)], changes)
+def sign_in_with(system: Shop, store: Store, variant: str) -> InvalidRequests:
+    """Try to sign in as the owner with invalid credentials. `variant` names them, such as "a wrong password"."""
+    if "colleague" in variant and store.shop.employee.password == store.shop.owner.password:
+        raise Skipped("needs a salesperson whose password differs from the owner's (profile key own.shops)")
+    changes = watch(system.truth, store.shop.tenant_id, _ACTION)
+    response = system.way.send("POST", SIGN_IN, _CREDENTIALS[variant](store.shop))
+    return InvalidRequests(f"Signing in with {variant}", [InvalidRequest(f"sign-in with {variant}", response)], changes)
 
 
-def come_with(system: Shop, store: Store, what: str) -> InvalidRequests:
-    """Looks, sells and takes goods into stock with a forged sign-in.
+def come_with(system: Shop, store: Store, variant: str) -> InvalidRequests:
+    """Try to read, sell and change stock with the forged or missing token that `variant` names.
 
-    Raises Unknown when a sign-in that the suite has made by the same means is refused, too: then nothing is proved.
+    Raise Unknown if the shop also rejects a valid token that holdfast signs in the same way, because a rejection then
+    proves nothing.
     """
-    first = Visitor(system.way).sign_in(store.shop.owner.username, store.shop.owner.password)
-    access, refresh = str(first.json_field("access") or ""), str(first.json_field("refresh") or "")
+    sign_in = Visitor(system.way).sign_in(store.shop.owner.username, store.shop.owner.password)
+    access, refresh = str(sign_in.json_field("access") or ""), str(sign_in.json_field("refresh") or "")
     key = system.secret(system.own.signing_key)
     now = system.cluster.now()
     genuine = Session(system.way, jwt.lasting(access, key, now)).profile()
     if genuine.status != 200:
-        raise Unknown(f"the suite cannot make a sign-in that the shop honours: {genuine}")
-    changes, forge = watch(system.truth, store.shop.tenant_id, _CULPRIT), jwt.FORGERIES[what]
+        raise Unknown(f"the shop rejects even a valid token that holdfast signed with own.signing_key: {genuine}")
+    changes, forge = watch(system.truth, store.shop.tenant_id, _ACTION), jwt.FORGERIES[variant]
     if forge is None:
-        answers = _calls(system.way, store, {})
+        responses = _call_protected_endpoints(system.way, store, {})
     else:
-        answers = _calls(system.way, store, Session(system.way, forge(access, key, now)).authorization)
-        answers.append(system.way.send("POST", "/api/auth/refresh/", {"refresh": forge(refresh, key, now)}))
-    tried = [InvalidRequest(f"{answer.method} {answer.path} with {what}", answer) for answer in answers]
-    return InvalidRequests(f"Using the shop with {what}", tried, changes)
+        responses = _call_protected_endpoints(
+            system.way, store, Session(system.way, forge(access, key, now)).authorization
+        )
+        responses.append(system.way.send("POST", "/api/auth/refresh/", {"refresh": forge(refresh, key, now)}))
+    requests = [InvalidRequest(f"{response.method} {response.path} with {variant}", response) for response in responses]
+    return InvalidRequests(f"Using the shop with {variant}", requests, changes)
 
 
-def _calls(way: Sender, store: Store, headers: Mapping[str, str]) -> list[HttpResponse]:
+def _call_protected_endpoints(client: Sender, store: Store, headers: Mapping[str, str]) -> list[HttpResponse]:
+    """Send reads and writes that need authentication, with these headers, and return the responses."""
     piece = store.pieces[0]
     sale = order(store.shop.terminal_id, [{"inventory_item_id": piece.id, "quantity": 1}])
     change = {"adjustment_type": "SET", "quantity": 0, "reason": "stocktaking"}
@@ -159,4 +175,4 @@ def _calls(way: Sender, store: Store, headers: Mapping[str, str]) -> list[HttpRe
         ("POST", "/api/inventory/items/create/", store.description("RING", "750.00", 1)),
         ("POST", f"/api/inventory/items/{piece.id}/adjust-stock/", change),
     )
-    return [way.send(method, path, body, headers) for method, path, body in calls]
+    return [client.send(method, path, body, headers) for method, path, body in calls]

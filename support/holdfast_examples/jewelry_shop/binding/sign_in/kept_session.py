@@ -1,4 +1,4 @@
-"""What a shop's people leave in the cache and expect to find again: a sign-in on the web, a parked basket."""
+"""Saves a web session and a parked basket in the shop's cache, and checks later whether they are still there."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ from holdfast_examples.jewelry_shop.binding.sign_in.web_session import COOKIE, s
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 SIGN_IN, BASKET = "sign-in", "parked basket"  # as the features call them
-_PAGE = "/dashboard/"
-_KEPT_S = 600  # seconds that a basket is kept: the longest that the shop allows, longer than any outage here
+_DASHBOARD = "/dashboard/"
+_BASKET_TTL_S = 600  # the longest that the shop allows, and longer than any outage in these tests
+_MAX_MESSAGE_CHARS = 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,61 +27,60 @@ class Basket:
 
 @dataclass(frozen=True, slots=True)
 class Keepsakes:
-    """A stored sign-in and a parked basket."""
+    """The web session and the parked basket that a salesperson has saved in the cache."""
 
     store: Store
-    signed_in: str  # the name of the person
+    signed_in: str  # the user name
     cookie: str
     basket: Basket
 
 
 def leave(system: Shop, store: Store | None) -> Keepsakes:
-    """Signs in with the form and parks a basket. Raises Broken with the shop's cause when either is refused."""
+    """Sign the salesperson in on the website, and save a basket. Raise Broken if the shop rejects either."""
     if store is None:
-        raise Unknown("there is no shop whose people could leave something")
+        raise Unknown("the scenario has no shop in which to sign in and park a basket")
     person = store.shop.employee
     cookie = sign_in(system, person)
-    basket = Basket(f"basket-{store.shop.slug[-4:]}", f"two rings for {store.shop.slug}")  # four letters of its own
-    answer = store.till.park_basket(basket.name, basket.content, _KEPT_S)
-    expect(answer, answered(200), "A basket could not be parked")
-    if not answer.json_field("copies"):
-        raise Unknown("the basket was parked without a copy: nobody has promised to keep it")
-    kept = Keepsakes(store, person.username, cookie, basket)
-    wrong = look(system, kept).missing
-    if wrong:
-        raise Unknown(f"what was left is not there from the start: {'; '.join(wrong.values())}")
-    return kept
+    basket = Basket(f"basket-{store.shop.slug[-4:]}", f"two rings for {store.shop.slug}")  # the slug's random end
+    response = store.till.park_basket(basket.name, basket.content, _BASKET_TTL_S)
+    expect(response, answered(200), "A basket could not be parked")
+    if not response.json_field("copies"):
+        raise Unknown("no cache replica confirmed the parked basket, so it is not expected to survive a fault")
+    saved = Keepsakes(store, person.username, cookie, basket)
+    missing = look(system, saved).missing
+    if missing:
+        raise Unknown(f"the session or the basket is missing even before the fault: {'; '.join(missing.values())}")
+    return saved
 
 
 @dataclass(frozen=True, slots=True)
 class LostFromCache:
-    """What is missing of what was left, and what was told instead; empty when everything is there."""
+    """A message for each saved value that is missing from the cache, and the number of values that were saved."""
 
     missing: Mapping[str, str]
     of: int
 
-    def why_not(self, what: str) -> list[str]:
-        """Why this is not there; empty when it is."""
-        if what not in self.missing:
+    def why_not(self, kind: str) -> list[str]:
+        """Return messages if this kind of data ("sign-in" or "parked basket") is lost, or else an empty list."""
+        if kind not in self.missing:
             return []
-        return [
-            *(["all that was kept is gone from the cache"] if len(self.missing) == self.of else []),
-            self.missing[what],
-        ]
+        if len(self.missing) == self.of:
+            return ["all saved data is gone from the cache", self.missing[kind]]
+        return [self.missing[kind]]
 
     def __str__(self) -> str:
         return "; ".join(self.missing.values()) or "everything is there"
 
 
-def look(system: Shop, kept: Keepsakes) -> LostFromCache:
-    """Asks for both as their owners would."""
-    page = system.way.send("GET", _PAGE, headers={"Cookie": f"{COOKIE}={kept.cookie}"})
-    basket = kept.store.till.send("GET", f"/api/pos/drafts/{kept.basket.name}/")
+def look(system: Shop, saved: Keepsakes) -> LostFromCache:
+    """Request the dashboard with the saved session, fetch the saved basket, and return which of them are lost."""
+    page = system.way.send("GET", _DASHBOARD, headers={"Cookie": f"{COOKIE}={saved.cookie}"})
+    basket = saved.store.till.send("GET", f"/api/pos/drafts/{saved.basket.name}/")
     missing = {}
-    if page.status != 200 or kept.signed_in not in page.text:
-        missing[SIGN_IN] = f"the sign-in is not known any more ({page.status}: {page.describe_error()})"[
-            :200
-        ]  # its beginning
-    if basket.status != 200 or basket.json_field("content") != kept.basket.content:
-        missing[BASKET] = f"the basket is gone ({basket.status}: {basket.describe_error()})"[:200]  # says it all
+    if page.status != 200 or saved.signed_in not in page.text:
+        message = f"the sign-in is not known any more ({page.status}: {page.describe_error()})"
+        missing[SIGN_IN] = message[:_MAX_MESSAGE_CHARS]
+    if basket.status != 200 or basket.json_field("content") != saved.basket.content:
+        message = f"the basket is gone ({basket.status}: {basket.describe_error()})"
+        missing[BASKET] = message[:_MAX_MESSAGE_CHARS]
     return LostFromCache(missing, 2)

@@ -1,4 +1,4 @@
-"""People who sign in: does the shop know who they are, and is that what it has stored?"""
+"""Signs users in, and checks their identity in the API's responses and in the database."""
 
 from __future__ import annotations
 
@@ -20,78 +20,78 @@ ADMINISTRATOR = "administrator"
 
 @dataclass(frozen=True, slots=True)
 class SignIn:
-    """An attempt of a person to sign in."""
+    """A user's sign-in request, with its response."""
 
-    shop: str  # id of the shop that the person belongs to; empty: to none
+    shop: str  # the user's tenant id; empty for the platform administrator
     person: Person
-    noted_before: str  # when the person was last noted to have signed in, before this
+    noted_before: str  # the user's stored `last_login` before this request
     answer: HttpResponse
 
     def expected(self) -> Mapping[str, Any]:
-        """Who the person is, as the shop was opened."""
+        """Return the user name, role and tenant id that the shop should report for this user."""
         return {"username": self.person.username, "role": self.person.role, "tenant_id": self.shop or None}
 
     def beside_stored(self, world: World) -> Comparison:
-        """The person's row is the same as who signed in."""
-        expect(self.answer, answered(200), "Nobody has signed in")
+        """Compare the signed-in user with their database row. Raise Broken if the sign-in failed."""
+        expect(self.answer, answered(200), "The sign-in failed")
         return stored_person(shop_of(world), self)
 
 
 def person_of(world: World, role: str) -> Person:
-    """The platform administrator, who is there without a shop, or somebody of the scenario's shop."""
+    """Return the credentials of the platform administrator, or of the owner or employee of the scenario's shop."""
     if role == ADMINISTRATOR:
         return shop_of(world).administrator()
     return world.things.get(Store).person(role)
 
 
 def sign_in(world: World, role: str) -> SignIn:
-    """One attempt of somebody to sign in, with the right password."""
+    """Send one sign-in request with the correct password, as the user with this role."""
     system, person = shop_of(world), person_of(world, role)
     shop = "" if role == ADMINISTRATOR else world.things.get(Store).shop.tenant_id
-    noted = last_sign_in(system, person)
-    return SignIn(shop, person, noted, Visitor(system.way).sign_in(person.username, person.password))
+    last_login = last_sign_in(system, person)
+    return SignIn(shop, person, last_login, Visitor(system.way).sign_in(person.username, person.password))
 
 
 def last_sign_in(system: Shop, person: Person) -> str:
-    """When a person was last noted to have signed in; empty: never."""
+    """Return the user's stored `last_login` time, or an empty string if they have never signed in."""
     rows = system.truth.person(person.username)
     return str(rows[0]["last_login"] or "") if rows else ""
 
 
 def demand_recognised(world: World, role: str, limit: float) -> None:
-    """Raises Broken unless the shop answered in time and says who this is: in its answer and on the profile page.
+    """Raise Broken unless the earlier sign-in succeeded within `limit` seconds, and identified the right user.
 
-    Raises Unknown when somebody else has signed in.
+    Raise Unknown if the earlier step signed in a user with another role.
     """
     sign_in = world.things.get(SignIn)
     if sign_in.person != person_of(world, role):
         raise Unknown(f"{sign_in.person.username} has signed in, not the {role}")
-    expect(sign_in.answer, answered_within(200, limit), "Somebody with the right password could not sign in")
-    expect(recognised(shop_of(world), sign_in), is_identical(), "Somebody is taken for somebody else")
+    expect(sign_in.answer, answered_within(200, limit), "A user with the right password could not sign in")
+    expect(recognised(shop_of(world), sign_in), is_identical(), "The shop reports the wrong identity for a user")
 
 
 def recognised(system: Shop, sign_in: SignIn) -> Comparison:
-    """The answer to the sign-in and the profile page name the person, the role and the shop."""
+    """Compare the user name, role and shop in the sign-in response and the profile page with the expected ones."""
     user = sign_in.answer.json_field("user") or {}
-    wanted = sign_in.expected()
-    found = [f"sign-in: {text}" for text in differences(wanted, user, list(wanted))]
+    expected = sign_in.expected()
+    problems = [f"sign-in: {text}" for text in differences(expected, user, list(expected))]
     profile = system.shops.session(sign_in.person).profile()
     if profile.status != 200 or not isinstance(profile.body, dict):
-        return Comparison("who was recognised", [*found, f"the profile page: {profile.describe_error()}"])
-    shown = spelt_alike(profile.body, tenant_id="tenant", branch_id="branch")
-    found += [f"profile page: {text}" for text in differences(wanted, shown, list(wanted))]
-    found += [f"profile page: {text}" for text in differences(user, shown, ["branch_id"])]
-    return Comparison("who was recognised", found)
+        return Comparison("the user's identity", [*problems, f"the profile page: {profile.describe_error()}"])
+    profile_fields = spelt_alike(profile.body, tenant_id="tenant", branch_id="branch")
+    problems += [f"profile page: {text}" for text in differences(expected, profile_fields, list(expected))]
+    problems += [f"profile page: {text}" for text in differences(user, profile_fields, ["branch_id"])]
+    return Comparison("the user's identity", problems)
 
 
 def stored_person(system: Shop, sign_in: SignIn) -> Comparison:
-    """Name, role, shop and branch are stored as they were told, and the time of this sign-in is noted."""
+    """Compare the user's database row with the sign-in response, and check that `last_login` was updated."""
     rows = system.truth.person(sign_in.person.username)
     if len(rows) != 1:
-        return Comparison("the person", [f"{len(rows)} people are stored under that name"])
-    wanted, noted = sign_in.expected(), str(rows[0]["last_login"] or "")
-    found = differences(wanted, rows[0], list(wanted))
-    found += differences(sign_in.answer.json_field("user") or {}, rows[0], ["branch_id"])
-    if not noted or noted == sign_in.noted_before:
-        found.append(f"the sign-in was not noted: the last one is of {noted or 'never'}")
-    return Comparison("the person", found)
+        return Comparison("the person", [f"{len(rows)} users are stored with that name instead of one"])
+    expected, last_login = sign_in.expected(), str(rows[0]["last_login"] or "")
+    problems = differences(expected, rows[0], list(expected))
+    problems += differences(sign_in.answer.json_field("user") or {}, rows[0], ["branch_id"])
+    if not last_login or last_login == sign_in.noted_before:
+        problems.append(f"the sign-in did not update last_login, which is {last_login or 'empty'}")
+    return Comparison("the person", problems)

@@ -1,4 +1,4 @@
-"""A visitor who is signed in with a browser: on every instance, before and after the cache has changed its master."""
+"""Checks that a browser session stays valid at every application pod during a failover of the cache."""
 
 from __future__ import annotations
 
@@ -28,22 +28,22 @@ from holdfast_examples.jewelry_shop.binding.sign_in import people
 
 _SIGN_IN = "/accounts/login/"
 _DASHBOARD = "/dashboard/"
-_FORM_TOKEN = re.compile(r'name="csrfmiddlewaretoken" value="([^"]+)"')
+_CSRF_TOKEN = re.compile(r'name="csrfmiddlewaretoken" value="([^"]+)"')
 COOKIE = "tenant_sessionid"
-_ANSWER_S = 5.0  # seconds for one answer of an instance
-_PAGES_NEEDED = 10  # pages of each instance after the promised time, while the old master is still away
-_SIGNED_OUT = 302  # the way to the sign-in page
-_FOLLOWING = ("application", "background worker")  # parts that must be connected to the master
-_VISITOR = "owner"  # who is signed in with a browser
+_TIMEOUT_S = 5.0
+_MIN_PAGES = 10  # from each pod after the time limit, while the old primary is still down
+_REDIRECT = 302
+_CACHE_CLIENTS = ("application", "background worker")  # the workloads that must be connected to the cache's primary
+_VISITOR_ROLE = "owner"
 
 
 @dataclass(frozen=True, slots=True)
 class SignedIn:
-    """A visitor with the cookie that the shop has given, and what the shop has stored of the sign-in."""
+    """A user's session cookie, with the session's key and content in Redis."""
 
     username: str
     cookie: str
-    key: str  # under which the sign-in is stored
+    key: str
     content: str
 
     def __repr__(self) -> str:
@@ -52,38 +52,40 @@ class SignedIn:
 
 @dataclass(frozen=True, slots=True)
 class Welcome:
-    """What instances say to a visitor: by instance, why it does not know him; empty when it does."""
+    """The error with which each pod rejected a signed-in user, or an empty string if it recognised them."""
 
     by_instance: Mapping[str, str]
     causes: Sequence[str] = ()
 
 
 def demand_common_sign_in(world: World) -> None:
-    """Raises Broken unless a sign-in at one instance is valid at every other one."""
+    """Raise Broken unless an API token from one application pod is valid at all of them."""
     system = shop_of(world)
     pods = system.parts.ready_pods("application")
     if not pods:
-        raise Unknown("no instance of the application is ready")
+        raise Unknown("no pod of the application is ready")
     session = Visitor(system.instance(pods[0])).session(people.person_of(world, people.ADMINISTRATOR))
-    answers = system.every_instance(lambda pod: system.at_instance(session, pod).profile())
-    wrong = {name: "" if answer.status == 200 else answer.describe_error() for name, answer in answers.items()}
-    expect(Welcome(wrong, _key_causes(system)), is_welcome(), "A sign-in is not valid on every instance")
+    responses = system.every_instance(lambda pod: system.at_instance(session, pod).profile())
+    errors = {name: "" if response.status == 200 else response.describe_error() for name, response in responses.items()}
+    expect(Welcome(errors, _check_signing_key(system)), is_welcome(), "A sign-in is not valid on every instance")
 
 
 def is_welcome() -> ComplaintMatcher[Welcome]:
-    """Matches when every instance knows the visitor; nobody to ask is no welcome."""
+    """Match if every pod recognises the signed-in user, and at least one pod was checked."""
 
-    def complaints(seen: Welcome) -> list[str]:
-        strange = [f"{name} does not know the visitor: {why}" for name, why in seen.by_instance.items() if why]
-        if not seen.by_instance:
-            return ["no instance was asked"]
-        return [*seen.causes, *strange] if strange else []
+    def complaints(result: Welcome) -> list[str]:
+        problems = [
+            f"{name} does not recognise the user: {error}" for name, error in result.by_instance.items() if error
+        ]
+        if not result.by_instance:
+            return ["no pod was checked"]
+        return [*result.causes, *problems] if problems else []
 
-    return without_complaints("every instance knows who is signed in", complaints)
+    return without_complaints("every pod recognises the signed-in user", complaints)
 
 
-def _key_causes(system: Shop) -> list[str]:
-    """A key that is not there explains sign-ins that only one instance accepts."""
+def _check_signing_key(system: Shop) -> list[str]:
+    """Return a message if the shared signing key is missing, which explains tokens that only one pod accepts."""
     name, _, key = system.own.signing_key.partition("/")
     try:
         data = system.cluster.get("secrets", name, system.namespace).get("data", {})
@@ -95,43 +97,44 @@ def _key_causes(system: Shop) -> list[str]:
 
 
 def arrive(world: World, company: str) -> SignedIn:
-    """The owner of a new shop signs in with a browser and then opens the dashboard at every instance every second."""
+    """Create a shop, sign its owner in on the website, and start requesting the dashboard from every pod."""
     demand_common_sign_in(world)
     system = shop_of(world)
     store = system.open_store(company)
     cookie = sign_in(system, store.shop.owner)
     pods = system.parts.ready_pods("application")
-    told = {pod.name: _opened(system, pod, cookie, store.shop.owner.username) for pod in pods}
-    expect(Welcome(told, cache_causes(system)), is_welcome(), "A visitor who has just signed in is not known")
+    errors = {pod.name: _dashboard_error(system, pod, cookie, store.shop.owner.username) for pod in pods}
+    expect(Welcome(errors, cache_causes(system)), is_welcome(), "A visitor who has just signed in is not recognised")
     key, content = _stored(system, cookie)
-    visiting = open_dashboards(system, pods, f"{COOKIE}={cookie}", store.shop.owner.username)
-    start_traffic(world, visiting)
+    traffic = open_dashboards(system, pods, f"{COOKIE}={cookie}", store.shop.owner.username)
+    start_traffic(world, traffic)
     return SignedIn(store.shop.owner.username, cookie, key, content)
 
 
 def sign_in(system: Shop, person: Person) -> str:
-    """The cookie that the shop gives to whoever fills in its form. Raises Broken with the cause when it gives none."""
-    entrance = system.profile.site
-    way = Entrance(entrance.scheme, system.entrance_addresses[0], entrance.host, system.run)
+    """Sign in through the HTML form, and return the session cookie's value. Raise Broken if that fails."""
+    site = system.profile.site
+    client = Entrance(site.scheme, system.entrance_addresses[0], site.host, system.run)
     try:
-        form = way.send("GET", _SIGN_IN)
-        token = _FORM_TOKEN.search(form.text)
+        form = client.send("GET", _SIGN_IN)
+        token = _CSRF_TOKEN.search(form.text)
         fields = {"login": person.username, "password": person.password}
-        fields |= {"csrfmiddlewaretoken": token[1]} if token else {}
-        referer = {"Referer": f"{entrance.scheme}://{entrance.host}{_SIGN_IN}", "Accept": "text/html"}
-        answer = way.send_form(_SIGN_IN, fields, {**referer, "Cookie": _cookies(form)})
+        if token:
+            fields["csrfmiddlewaretoken"] = token[1]
+        referer = {"Referer": f"{site.scheme}://{site.host}{_SIGN_IN}", "Accept": "text/html"}
+        response = client.send_form(_SIGN_IN, fields, {**referer, "Cookie": _cookies(form)})
     finally:
-        way.close()
-    given = re.search(rf"{COOKIE}=([^;,\s]+)", answer.headers.get("set-cookie", ""))
-    mask_secrets(given[1] if given else "-no-cookie-")
-    causes = [] if given else cache_causes(system)
-    expect(SignInPage(answer, bool(given), causes), lets_in(), "A visitor cannot sign in")
-    return given[1] if given else ""
+        client.close()
+    cookie = re.search(rf"{COOKIE}=([^;,\s]+)", response.headers.get("set-cookie", ""))
+    mask_secrets(cookie[1] if cookie else "-no-cookie-")
+    causes = [] if cookie else cache_causes(system)
+    expect(SignInPage(response, bool(cookie), causes), lets_in(), "A visitor cannot sign in")
+    return cookie[1] if cookie else ""
 
 
 @dataclass(frozen=True, slots=True)
 class SignInPage:
-    """What the sign-in page has answered."""
+    """The response to the sign-in form, and whether it set a session cookie."""
 
     answer: HttpResponse
     cookie: bool
@@ -139,39 +142,41 @@ class SignInPage:
 
 
 def lets_in() -> ComplaintMatcher[SignInPage]:
-    """Matches an answer that leads to the dashboard with a cookie."""
+    """Match a sign-in response that sets a session cookie and redirects to the dashboard."""
 
     def complaints(page: SignInPage) -> list[str]:
-        leads = page.answer.headers.get("location", "")
-        if page.answer.status == _SIGNED_OUT and leads == _DASHBOARD and page.cookie:
+        location = page.answer.headers.get("location", "")
+        if page.answer.status == _REDIRECT and location == _DASHBOARD and page.cookie:
             return []
-        return [*page.causes, f"the sign-in page answered {page.answer.status}: {page.answer.describe_error()}"]
+        return [*page.causes, f"the sign-in page returned {page.answer.status}: {page.answer.describe_error()}"]
 
-    return without_complaints("the way to the dashboard, and a cookie", complaints)
-
-
-def _cookies(answer: HttpResponse) -> str:
-    """The cookies of an answer as a browser sends them back."""
-    return "; ".join(f"{name}={value}" for name, value in re.findall(r"(?:^|, )(\w+)=([^;,]+)", _set(answer)))
+    return without_complaints("a redirect to the dashboard, with a session cookie", complaints)
 
 
-def _set(answer: HttpResponse) -> str:
-    return answer.headers.get("set-cookie", "")
+def _cookies(response: HttpResponse) -> str:
+    """Return the Cookie header that a browser would send after this response."""
+    cookies = re.findall(r"(?:^|, )(\w+)=([^;,]+)", response.headers.get("set-cookie", ""))
+    return "; ".join(f"{name}={value}" for name, value in cookies)
 
 
-def _opened(system: Shop, pod: Pod, cookie: str, username: str) -> str:
+def _dashboard_error(system: Shop, pod: Pod, cookie: str, username: str) -> str:
+    """Request the dashboard from a pod with a session cookie. Return the error, or "" if it shows the right user."""
     headers = {"Cookie": f"{COOKIE}={cookie}", "Accept": "application/json"}
-    answer = system.instance(pod).send("GET", _DASHBOARD, headers=headers, within=_ANSWER_S)
-    if answer.status == 200 and answer.json_field("user") == username:
+    response = system.instance(pod).send("GET", _DASHBOARD, headers=headers, within=_TIMEOUT_S)
+    if response.status == 200 and response.json_field("user") == username:
         return ""
-    return "it leads to the sign-in page" if answer.status == _SIGNED_OUT else answer.describe_error()
+    return "it redirects to the sign-in page" if response.status == _REDIRECT else response.describe_error()
 
 
 def _stored(system: Shop, cookie: str) -> tuple[str, str]:
-    """Key and content of the stored sign-in on the master. Raises Unknown when it cannot be found."""
+    """Return the key and the content of the cookie's session on the Redis primary.
+
+    Unless exactly one key matches, return an empty key and a text with the number of matches. Raise Unknown if the
+    primary cannot be queried.
+    """
     view = system.cache.view()
     if view.master is None:
-        raise Unknown(f"the cache has no master: {view}")
+        raise Unknown(f"the cache has no primary: {view}")
     try:
         keys = system.cache.keys_of(view.master.pod, f"*{cookie}*")
         values = system.cache.ask_server(view.master.pod, *(["GET", key] for key in keys))
@@ -181,132 +186,158 @@ def _stored(system: Shop, cookie: str) -> tuple[str, str]:
 
 
 def cache_causes(system: Shop) -> list[str]:
-    """Whether instances of the application are not connected to the master that the watchers name."""
+    """Return a message if the cache has no responsive primary, or application or worker pods are not
+    connected to it.
+    """
     view = system.cache.view()
     if view.master is None:
-        return [f"the cache has no master: {view}"]
-    pods = [pod for part in _FOLLOWING for pod in system.parts.pods(part) if not pod.leaving]
+        return [f"the cache has no primary: {view}"]
+    pods: list[Pod] = []
+    for workload in _CACHE_CLIENTS:
+        pods.extend(pod for pod in system.parts.pods(workload) if not pod.leaving)
     try:
         clients = str(system.cache.ask_server(view.master.pod, ["CLIENT", "LIST"])[0])
     except stores.REDIS_ERRORS as error:
-        return [f"the master {view.master.pod.name} does not answer: {error}"]
+        return [f"the cache primary {view.master.pod.name} does not respond: {error}"]
     return strangers(view.master.pod.name, pods, clients)
 
 
-def strangers(master: str, pods: Sequence[Pod], clients: str) -> list[str]:
-    """Instances of which the master has no connection, in words."""
-    known = set(re.findall(r"\baddr=([^\s]+):\d+", clients))
-    away = [pod.name for pod in pods if pod.ip not in known]
-    if not away:
+def strangers(primary: str, pods: Sequence[Pod], client_list: str) -> list[str]:
+    """Return a message that names the pods that are missing from the Redis primary's CLIENT LIST output, if any."""
+    client_ips = set(re.findall(r"\baddr=([^\s]+):\d+", client_list))
+    unconnected = [pod.name for pod in pods if pod.ip not in client_ips]
+    if not unconnected:
         return []
-    share = f"{len(away)} of {len(pods)} instances"
-    return [f"application does not follow the cache master: {share} are not connected to {master} ({', '.join(away)})"]
+    detail = f"{len(unconnected)} of {len(pods)} pods are not connected to {primary} ({', '.join(unconnected)})"
+    return [f"the application does not use the current cache primary: {detail}"]
 
 
 @dataclass(frozen=True, slots=True)
 class Visits:
-    """What the visitor saw around the fault, instance by instance; moments count from the fault."""
+    """A signed-in user's dashboard requests around a cache fault. All times are on the observer's clock."""
 
-    pages: Mapping[str, Sequence[Attempt]]  # by instance
-    fault: float  # before the fault, on the visitor's clock
+    pages: Mapping[str, Sequence[Attempt]]  # by pod name
+    fault: float  # just before the fault was injected
     in_effect: float
-    over: float  # the old master stood still at least until then
+    over: float  # the old primary was frozen at least until then
     before: SignedIn
     after: tuple[str, str]  # key and content of the stored sign-in
     causes: Sequence[str]
 
     def figures(self) -> list[tuple[str, str]]:
-        """By instance how many pages showed the name, and when the last one that did not was opened."""
-        return [(name, self._words(pages)) for name, pages in self.pages.items()]
+        """Return (pod name, summary of its dashboard responses) for each pod."""
+        return [(name, self._summarize(pages)) for name, pages in self.pages.items()]
 
-    def _words(self, pages: Sequence[Attempt]) -> str:
-        bad = [page.start - self.fault for page in pages if not page.ok]
-        last = f", the last one without it {max(bad):.1f} s after the fault" if bad else ""
-        return f"{sum(page.ok for page in pages)} of {len(pages)} pages with the name{last}"
+    def _summarize(self, pages: Sequence[Attempt]) -> str:
+        """Describe how many responses showed the user's name, and when the last failure was."""
+        failure_times = [page.start - self.fault for page in pages if not page.ok]
+        last = f", last failure {max(failure_times):.1f} s after the fault" if failure_times else ""
+        return f"{sum(page.ok for page in pages)} of {len(pages)} pages showed the user's name{last}"
 
     def __str__(self) -> str:
-        return "; ".join(f"{name}: {words}" for name, words in self.figures())
+        return "; ".join(f"{name}: {summary}" for name, summary in self.figures())
 
 
 def visits(world: World) -> Visits:
-    """Everything that the visitor saw until the old master was back, and what is stored of the sign-in then."""
-    known = world.things.find(Visits)
-    if known:  # the visitor has gone home
-        return known
-    story, signed_in = Incident.of(world), world.things.get(SignedIn)
+    """Wait for the fault to end, stop the dashboard probes, and return their results with the stored session."""
+    collected = world.things.find(Visits)
+    if collected:  # an earlier step has already stopped the probes
+        return collected
+    incident, signed_in = Incident.of(world), world.things.get(SignedIn)
     traffic = world.traffic
-    story.await_end()
+    incident.await_end()
     causes = cache_causes(shop_of(world))
     journal = traffic.stop()
     if journal.interrupted:
-        raise Unknown(f"the visitor was interrupted: {journal.end_reason}")
+        raise Unknown(f"the dashboard probes were interrupted: {journal.end_reason}")
     names = list(journal.rates)
     pages = {
         pod: journal.attempts(name) for pod, name in zip(traffic.running_probes.addressed_pods, names, strict=True)
     }
-    over = story.fault + story.injection.fault.seconds
+    fault_end_time = incident.fault + incident.injection.fault.seconds
     after = _stored(shop_of(world), signed_in.cookie)
-    seen = Visits(pages, story.fault, story.in_effect, over, signed_in, after, causes)
-    attach_table("Pages of the visitor", ["instance", "seen"], [("bar", f"{story.bar} + 2 s"), *seen.figures()])
-    world.things.put(seen)
-    return seen
+    result = Visits(pages, incident.fault, incident.in_effect, fault_end_time, signed_in, after, causes)
+    attach_table(
+        "Pages of the visitor", ["pod", "result"], [("recovery budget", f"{incident.bar} + 2 s"), *result.figures()]
+    )
+    world.things.put(result)
+    return result
 
 
 def stay_signed_in(limit: float) -> ComplaintMatcher[Visits]:
-    """Matches when every instance showed the name from `limit` seconds after the fault on, the old master being away.
+    """Match if every pod recognises the user from `limit` seconds after the fault on, with the old primary down.
 
-    Raises Unknown when too few pages were opened in that time to say so.
+    Raise Unknown if there were too few requests in that period.
     """
 
-    def complaints(seen: Visits) -> list[str]:
-        found = [text for name, pages in seen.pages.items() for text in _late(seen, name, pages, limit)]
-        if found or not seen.pages:
-            return [*seen.causes, *found] or ["no instance was visited"]
-        for name, pages in seen.pages.items():
-            _doubt(seen, name, pages, limit)
+    def complaints(result: Visits) -> list[str]:
+        problems = []
+        for name, pages in result.pages.items():
+            problems += _check_late_failures(result, name, pages, limit)
+        if problems or not result.pages:
+            return [*result.causes, *problems] or ["no pod was checked"]
+        for name, pages in result.pages.items():
+            _require_enough_evidence(result, name, pages, limit)
         return []
 
-    return without_complaints(f"the visitor's name on every instance, {limit:g} s after the fault", complaints)
+    return without_complaints(f"every pod shows the user's name {limit:g} s after the fault", complaints)
 
 
-def _late(seen: Visits, name: str, pages: Sequence[Attempt], limit: float) -> list[str]:
-    late = [page for page in pages if page.start >= seen.in_effect + limit and not page.ok]
+def _check_late_failures(result: Visits, pod_name: str, pages: Sequence[Attempt], limit: float) -> list[str]:
+    """Return a message if a pod's dashboard requests still failed `limit` seconds or more after the fault."""
+    late = [page for page in pages if page.start >= result.in_effect + limit and not page.ok]
     if not late:
         return []
-    out = sum(page.status == _SIGNED_OUT for page in late)
     last = late[-1]
-    what = "leads to the sign-in page" if out else f"says {last.error[:120] or last.status!r}"
-    return [f"{name} {what} {last.start - seen.fault:.0f} s after the fault ({len(late)} pages without the name)"]
+    if any(page.status == _REDIRECT for page in late):
+        symptom = "redirects to the sign-in page"
+    else:
+        symptom = f"fails with {last.error[:120] or last.status!r}"
+    return [f"{pod_name} {symptom} {last.start - result.fault:.0f} s after the fault ({len(late)} failed requests)"]
 
 
-def _doubt(seen: Visits, name: str, pages: Sequence[Attempt], limit: float) -> None:
-    while_away = [page for page in pages if seen.in_effect + limit <= page.start and page.end <= seen.over]
-    if len(while_away) < _PAGES_NEEDED:
-        raise Unknown(f"{name}: only {len(while_away)} pages were opened in time while the old master was away")
-    last_bad = max((page.start for page in pages if page.end >= seen.fault and not page.ok), default=seen.fault)
+def _require_enough_evidence(result: Visits, pod_name: str, pages: Sequence[Attempt], limit: float) -> None:
+    """Raise Unknown if a pod's requests are too few or too far apart to prove recovery within `limit` seconds."""
+    during_outage = [page for page in pages if result.in_effect + limit <= page.start and page.end <= result.over]
+    if len(during_outage) < _MIN_PAGES:
+        raise Unknown(
+            f"{pod_name}: only {len(during_outage)} pages were requested between the time limit "
+            f"and the return of the old primary, but {_MIN_PAGES} are needed"
+        )
+    last_bad = max((page.start for page in pages if page.end >= result.fault and not page.ok), default=result.fault)
     first_good = min(page.end for page in pages if page.ok and page.start >= last_bad)
-    if first_good > seen.fault + limit + 1.0:  # a second between two pages
-        raise Unknown(f"{name}: back between {last_bad - seen.fault:.1f} s and {first_good - seen.fault:.1f} s")
+    if first_good > result.fault + limit + 1.0:  # a second between two pages
+        raise Unknown(
+            f"{pod_name} recovered between {last_bad - result.fault:.1f} s and {first_good - result.fault:.1f} s "
+            f"after the fault, which may or may not be within the limit of {limit:g} s"
+        )
 
 
 def keeps_the_stored_sign_in() -> ComplaintMatcher[Visits]:
-    """Matches when the sign-in is stored under the same key with the same content."""
+    """Match if the session has the same Redis key and content as before the fault."""
 
-    def complaints(seen: Visits) -> list[str]:
-        key, content = seen.after
+    def complaints(result: Visits) -> list[str]:
+        key, content = result.after
         if not key:
-            return [*seen.causes, f"the master has {content} for the visitor's cookie"]
-        found = [] if key == seen.before.key else ["the sign-in is stored under another key"]
-        return found if content == seen.before.content else [*found, "the stored sign-in has another content"]
+            return [*result.causes, f"the cache primary has {content} for the visitor's cookie"]
+        problems = []
+        if key != result.before.key:
+            problems.append("the session is stored under another key")
+        if content != result.before.content:
+            problems.append("the content of the stored session has changed")
+        return problems
 
-    return without_complaints("the stored sign-in as it was", complaints)
+    return without_complaints("an unchanged session in the cache", complaints)
 
 
 def demand_recognised(world: World, role: str, limit: float) -> None:
-    """Raises Broken unless the shop knows in time who this is: at once, or at every instance after the cache failed."""
+    """Raise Broken unless the shop recognises the user with this role within `limit` seconds.
+
+    If the scenario has a browser session, check it at every pod after the cache fault. Otherwise check the API sign-in.
+    """
     if world.things.find(SignedIn) is None:
         people.demand_recognised(world, role, limit)
-    elif role != _VISITOR:
-        raise Unknown(f"the {_VISITOR} is signed in on the website, not the {role}")
+    elif role != _VISITOR_ROLE:
+        raise Unknown(f"the {_VISITOR_ROLE} is signed in on the website, not the {role}")
     else:
-        expect(visits(world), stay_signed_in(limit), "Somebody who was signed in is no longer recognised")
+        expect(visits(world), stay_signed_in(limit), "A user who was signed in is no longer recognised")

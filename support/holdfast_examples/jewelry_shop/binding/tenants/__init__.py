@@ -1,1 +1,1 @@
-"""Several shops on one installation."""
+"""Checks of the isolation between the shops (tenants) of one installation."""

@@ -1,4 +1,4 @@
-"""Several tenants of one installation: does every answer carry only what belongs to its caller?"""
+"""Checks that every HTTP response contains only the data of the tenant that sent the request."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ ID = re.compile(r"[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}")
 
 @dataclass(frozen=True, slots=True)
 class Belongings:
-    """What a tenant's answers may carry, and what would betray it in the answers of another."""
+    """The UUIDs, user ids and unique strings by which a tenant's data can be recognised in a response."""
 
     ids: frozenset[str]
     people: frozenset[int]
-    words: frozenset[str]  # names and contents that nobody else has
+    words: frozenset[str]  # such as SKUs and user names
 
 
 @dataclass(frozen=True, slots=True)
 class AnswerForm:
-    """Where a system's answers name people, and which of them come out of a cache."""
+    """Describes an API's responses: which field names a user, and which paths are cached."""
 
-    tenant: str  # what its tenants are called, such as shop
-    person: str  # the field with the number of a person
-    cached: str  # the beginning of the paths that are answered from a cache
+    tenant: str  # the word for a tenant in messages, such as "shop"
+    person: str  # the JSON field that holds a user's id
+    cached: str  # the prefix of the paths that are served from a cache
 
 
 @dataclass(frozen=True, slots=True)
 class TenantAnswers:
-    """Everything that one tenant was answered."""
+    """All responses that one tenant got, with the identifiers of its own data and of other tenants' data."""
 
     tenant: str
     answers: Sequence[HttpResponse]
@@ -42,72 +42,93 @@ class TenantAnswers:
 
     @property
     def served(self) -> list[HttpResponse]:
-        """The answers that must have something of the caller's in them; a refusal need not."""
-        return [answer for answer in self.answers if _is_done(answer)]
+        """The 2xx responses. Unlike errors, these must contain some of the tenant's own data."""
+        return [response for response in self.answers if _is_success(response)]
 
-    def foreign_in(self, answer: HttpResponse) -> list[str]:
-        """What an answer carries that is not the caller's; a refusal may have ids that belong to no tenant."""
-        told = set(ID.findall(answer.text))
-        ids = told - self.own.ids if _is_done(answer) else told & self.foreign.ids
-        found = [f"the id {one}" for one in sorted(ids)]
-        found += [f'"{word}"' for word in sorted(self.foreign.words) if word in answer.text]
-        return found + [f"person {one}" for one in sorted(_people(answer.body, self.form.person) - self.own.people)]
+    def foreign_in(self, response: HttpResponse) -> list[str]:
+        """Describe each id, string and user in the response that does not belong to this tenant.
 
-    def is_empty(self, answer: HttpResponse) -> bool:
-        """Whether an answer that should carry something of the caller's carries nothing."""
-        if answer.method == "PUT":  # what was put somewhere is confirmed without being told again
+        An error response may contain ids that belong to no tenant.
+        """
+        ids = set(ID.findall(response.text))
+        leaked_ids = ids - self.own.ids if _is_success(response) else ids & self.foreign.ids
+        leaked_users = _find_user_ids(response.body, self.form.person) - self.own.people
+        leaks = [f"the id {leaked_id}" for leaked_id in sorted(leaked_ids)]
+        leaks += [f'"{text}"' for text in sorted(self.foreign.words) if text in response.text]
+        leaks += [f"user {user_id}" for user_id in sorted(leaked_users)]
+        return leaks
+
+    def is_empty(self, response: HttpResponse) -> bool:
+        """Return whether a response that should contain some of the tenant's own data contains none."""
+        if response.method == "PUT":  # its response does not repeat the stored value
             return False
-        return not (self.own.ids & set(ID.findall(answer.text)) or any(word in answer.text for word in self.own.words))
+        if self.own.ids & set(ID.findall(response.text)):
+            return False
+        return not any(text in response.text for text in self.own.words)
 
     def complaints(self) -> list[str]:
-        """What was answered that is another tenant's, or nobody's."""
-        leaks = [(answer, strange) for answer in self.answers if (strange := self.foreign_in(answer))]
-        empty = [answer for answer in self.served if self.is_empty(answer)]
-        paths = sorted({answer.path for answer, _ in leaks})
-        # When every answer that does not come out of the cache is right, the cache has mixed them up.
-        cached = bool(paths) and all(path.startswith(self.form.cached) for path in paths)
-        found = []
-        if leaks:
-            title = f"{'cached search answer' if cached else 'answer with rows'} of another {self.form.tenant}"
-            found.append(f"{title}: {self.tenant} got {len(leaks)} of {len(self.answers)}, such as {leaks[0][1][0]}")
-            found += [f"from {path}" for path in paths if not cached]
+        """Return messages about responses that contain another tenant's data, or none of this tenant's."""
+        leaking = [response for response in self.answers if self.foreign_in(response)]
+        empty = [response for response in self.served if self.is_empty(response)]
+        problems = []
+        if leaking:
+            paths = sorted({response.path for response in leaking})
+            # If only cached responses leak, the cache has mixed the tenants up.
+            only_cached = all(path.startswith(self.form.cached) for path in paths)
+            leaked = "cached search results" if only_cached else "rows"
+            example = self.foreign_in(leaking[0])[0]
+            problems.append(
+                f"{self.tenant} got {leaked} of another {self.form.tenant} "
+                f"in {len(leaking)} of {len(self.answers)} responses, such as {example}"
+            )
+            if not only_cached:
+                problems += [f"leaked by {path}" for path in paths]
         if empty:
-            found.append(f"{self.tenant}: {len(empty)} answers without anything of its own, such as {empty[0]}")
-        return found
+            problems.append(f"{self.tenant} got {len(empty)} responses without any of its own data, such as {empty[0]}")
+        return problems
 
 
 @dataclass(frozen=True, slots=True)
 class SideBySide:
-    """All tenants."""
+    """The responses of all tenants that used the application at the same time."""
 
     tenants: Sequence[TenantAnswers]
 
     def __str__(self) -> str:
-        return ", ".join(f"{one.tenant} {len(one.served)} answers" for one in self.tenants)
+        return ", ".join(f"{tenant.tenant} {len(tenant.served)} responses" for tenant in self.tenants)
 
 
-def _is_done(answer: HttpResponse) -> bool:
-    return 200 <= answer.status < 300  # the statuses that mean "done"
+def _is_success(response: HttpResponse) -> bool:
+    return 200 <= response.status < 300
 
 
-def _people(body: Any, key: str) -> set[int]:
-    """Every number of a person in an answer."""
+def _find_user_ids(body: Any, key: str) -> set[int]:
+    """Return all numeric values of the field `key`, at any depth of a JSON body."""
+    user_ids: set[int] = set()
     if isinstance(body, list):
-        return {one for part in body for one in _people(part, key)}
-    if not isinstance(body, dict):
-        return set()
-    own = {int(body[key])} if str(body.get(key) or "").isdigit() else set()
-    return own | {one for part in body.values() for one in _people(part, key)}
+        for element in body:
+            user_ids |= _find_user_ids(element, key)
+    elif isinstance(body, dict):
+        if str(body.get(key) or "").isdigit():
+            user_ids.add(int(body[key]))
+        for value in body.values():
+            user_ids |= _find_user_ids(value, key)
+    return user_ids
 
 
 def carry_only_their_own(at_least: int) -> ComplaintMatcher[SideBySide]:
-    """Matches when no answer carries anything foreign; Unknown when a tenant has too few answers to say so."""
+    """Match if no response contains another tenant's data.
 
-    def complaints(seen: SideBySide) -> list[str]:
-        found = [text for one in seen.tenants for text in one.complaints()]
-        few = [one for one in seen.tenants if len(one.served) < at_least]
-        if not found and (few or not seen.tenants):
-            raise Unknown(f"too few answers for a verdict ({seen}), at least {at_least} each are needed")
-        return found
+    Raise Unknown if there is no leak, but a tenant got fewer than `at_least` successful responses.
+    """
 
-    return without_complaints(f"at least {at_least} answers each, none with anything of another", complaints)
+    def complaints(results: SideBySide) -> list[str]:
+        problems = []
+        for tenant in results.tenants:
+            problems += tenant.complaints()
+        too_few = any(len(tenant.served) < at_least for tenant in results.tenants)
+        if not problems and (too_few or not results.tenants):
+            raise Unknown(f"too few responses for a verdict ({results}): each tenant needs at least {at_least}")
+        return problems
+
+    return without_complaints(f"at least {at_least} responses per tenant, none with another tenant's data", complaints)

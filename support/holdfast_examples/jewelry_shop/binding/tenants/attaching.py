@@ -1,4 +1,4 @@
-"""A shop that tries to attach its goods to a branch or a category of another one."""
+"""Tries to create an inventory item that refers to a branch or a category of another shop."""
 
 from __future__ import annotations
 
@@ -10,36 +10,48 @@ from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
-# What the attempt could leave; receipts and sums of the day come from the background and have their own time.
-_CONCERNED = ("inventory_items", "stock_adjustments", "inventory_categories", "branches", "sales_terminals")
-_ITEM = "SELECT tenant_id, branch_id, category_id FROM inventory_items WHERE sku = %s"
+# The tables that the request could change. Background jobs write receipts and daily totals at any time.
+_WATCHED_TABLES = ("inventory_items", "stock_adjustments", "inventory_categories", "branches", "sales_terminals")
+_ITEM_SQL = "SELECT tenant_id, branch_id, category_id FROM inventory_items WHERE sku = %s"
 
 
-def attach(system: Shop, intruder: Store, victim: Store, what: str, owner: Store) -> InvalidRequests:
-    """The intruder takes a piece into stock with the victim's branch, category or both, in the name of `owner`."""
-    parts = {"branch": victim.shop.branch_id, "category": victim.category()}
-    foreign = parts if what == "both" else {what: parts[what]}
+def attach(system: Shop, intruder: Store, victim: Store, reference: str, owner: Store) -> InvalidRequests:
+    """As the `intruder` shop, try to create an item in a branch or category of the `victim` shop.
+
+    `reference` is "branch", "category" or "both". The request body names `owner` as the item's tenant.
+    """
+    victim_ids = {"branch": victim.shop.branch_id, "category": victim.category()}
+    foreign_ids = victim_ids if reference == "both" else {reference: victim_ids[reference]}
     shop = owner.shop.tenant_id
-    # Every name under which a careless application could look for the shop in what it is sent.
-    named = {"tenant_id": shop, "tenant": shop, "shop": shop, "shop_id": shop}
-    sent = intruder.description("RING", "750.00", 1, **foreign, **named)
+    # Every field from which a careless application might read the tenant.
+    tenant_fields = {"tenant_id": shop, "tenant": shop, "shop": shop, "shop_id": shop}
+    sent = intruder.description("RING", "750.00", 1, **foreign_ids, **tenant_fields)
     watches = [
-        (one.shop.company_name, watch(system.truth, one.shop.tenant_id, "a refused piece", _CONCERNED))
-        for one in (intruder, victim)
+        (store.shop.company_name, watch(system.truth, store.shop.tenant_id, "a rejected item", _WATCHED_TABLES))
+        for store in (intruder, victim)
     ]
-    answer = intruder.owner.add_item(sent)
+    response = intruder.owner.add_item(sent)
 
-    def attached() -> list[str]:
-        return [text for row in system.truth.ask(_ITEM, [sent["sku"]]) for text in stored(row, foreign)]
+    def check_item_not_stored() -> list[str]:
+        problems = []
+        for row in system.truth.ask(_ITEM_SQL, [sent["sku"]]):
+            problems += stored(row, foreign_ids)
+        return problems
 
-    def changes() -> list[str]:
-        return [*attached(), *(f"{name}: {text}" for name, changed in watches for text in changed())]
+    def describe_changes() -> list[str]:
+        changes = check_item_not_stored()
+        for company, find_changes in watches:
+            changes += [f"{company}: {change}" for change in find_changes()]
+        return changes
 
-    tried = InvalidRequest("a ring of another shop's branch or category", answer, "; ".join(attached()))
-    return InvalidRequests("Attaching a ring to another shop", [tried], changes)
+    consequence = "; ".join(check_item_not_stored())
+    request = InvalidRequest("a ring in another shop's branch or category", response, consequence)
+    return InvalidRequests("Attaching a ring to another shop", [request], describe_changes)
 
 
-def stored(row: Row, foreign: Mapping[str, str]) -> list[str]:
-    """What is wrong with a row of a piece that must not be there, whoever owns it."""
-    wrong = [name for name, id_wanted in foreign.items() if str(row[f"{name}_id"]) == id_wanted]
-    return [f"item stored with a {name} of another shop" for name in wrong] or ["the refused piece is stored"]
+def stored(row: Row, foreign_ids: Mapping[str, str]) -> list[str]:
+    """Return messages about an item row that should have been rejected, naming its references to another shop."""
+    foreign_fields = [name for name, foreign_id in foreign_ids.items() if str(row[f"{name}_id"]) == foreign_id]
+    if not foreign_fields:
+        return ["the item is stored, although it should have been rejected"]
+    return [f"item stored with a {name} of another shop" for name in foreign_fields]

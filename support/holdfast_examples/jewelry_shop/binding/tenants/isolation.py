@@ -1,4 +1,4 @@
-"""Two shops on one installation: what each of them sees, what it can do to the other, and what protects them."""
+"""Checks that one shop cannot see or change another's data, and that row-level security enforces this."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store, unique
 
-# Both shops use the same words, so that a search without a fence finds the other's goods, too.
-_LOOKS: Mapping[str, str] = {
+# Both shops' items match the same search term, so a search without a tenant filter finds the other shop's, too.
+_TABLE_BY_PATH: Mapping[str, str] = {
     "/api/inventory/items/": "inventory_items",
     "/api/inventory/items/?search={word}": "inventory_items",
     "/api/pos/search/products/?q={word}": "inventory_items",
@@ -25,8 +25,8 @@ _LOOKS: Mapping[str, str] = {
     "/api/pos/terminals/": "sales_terminals",
     "/api/sales/": "sales",
 }
-_SAMPLE = 50  # rows of a list of an existing shop, which may have thousands
-_FENCES = """
+_SAMPLE_ROWS = 50  # per list of an existing shop, which may have thousands
+_ROW_SECURITY_SQL = """
 SELECT c.relname AS name, c.relrowsecurity AS enabled, c.relforcerowsecurity AS forced,
        (SELECT count(*) FROM pg_policies p WHERE p.schemaname = 'public' AND p.tablename = c.relname
           AND p.cmd = 'ALL' AND p.qual LIKE '%app.current_tenant%'
@@ -37,11 +37,11 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE n.nspname = 'public' AND c.relkind IN ('r', 'p') AND (c.relname = 'tenants' OR EXISTS (
   SELECT 1 FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attname = 'tenant_id' AND NOT a.attisdropped))
 """
-_ROLE = "SELECT rolsuper AS superuser, rolbypassrls AS bypasses FROM pg_roles WHERE rolname = %s"
+_ROLE_SQL = "SELECT rolsuper AS superuser, rolbypassrls AS bypasses FROM pg_roles WHERE rolname = %s"
 
 
 def busy_store(system: Shop, company_name: str) -> Store:
-    """A shop with two branches, two pieces of jewellery and a sale."""
+    """Create a shop with two branches, two inventory items and one sale."""
     store = system.open_store(company_name)
     expect(store.owner.add_branch(unique("Station")), answered(201), "A shop cannot open a second branch")
     ring = store.stock(system.word, "750.00", 10)
@@ -52,7 +52,7 @@ def busy_store(system: Shop, company_name: str) -> Store:
 
 @dataclass(frozen=True, slots=True)
 class Look:
-    """One list or search of one shop, beside what is stored for it."""
+    """The ids that one list or search returned to a shop, and the ids that it should have returned."""
 
     company: str
     path: str
@@ -60,17 +60,19 @@ class Look:
     own: frozenset[str]
 
     def complaints(self) -> list[str]:
-        """Rows of others, and own rows that are not shown."""
+        """Return messages if the list has rows of another shop, or lacks some of the shop's own."""
         foreign, hidden = self.seen - self.own, self.own - self.seen
-        found = []
+        problems = []
         if foreign:
-            found.append(f"rows of another shop were returned: {self.company} saw {len(foreign)} in {self.path}")
-        return found + ([f"{self.company} does not see {len(hidden)} of its own in {self.path}"] if hidden else [])
+            problems.append(f"rows of another shop were returned: {self.company} saw {len(foreign)} in {self.path}")
+        if hidden:
+            problems.append(f"{self.company} does not see {len(hidden)} of its own rows in {self.path}")
+        return problems
 
 
 @dataclass(frozen=True, slots=True)
 class Sights:
-    """What the shops of a scenario have seen."""
+    """The results of all lists and searches of the scenario's shops."""
 
     looks: Sequence[Look]
 
@@ -79,33 +81,48 @@ class Sights:
 
 
 def look_through_everything(system: Shop, stores: Sequence[Store]) -> Sights:
-    """Every list and search of every shop. Raises Unknown when one cannot be read."""
-    return Sights([_look(system, store, path, table) for store in stores for path, table in _LOOKS.items()])
+    """Request every list and search as the owner of each shop. Raise Unknown if one cannot be read."""
+    results = []
+    for store in stores:
+        for path, table in _TABLE_BY_PATH.items():
+            results.append(_fetch_listing(system, store, path, table))
+    return Sights(results)
 
 
-def _look(system: Shop, store: Store, pattern: str, table: str) -> Look:
-    """Of an existing shop a search must find the scenario's goods, and a list must begin with rows of its own."""
+def _fetch_listing(system: Shop, store: Store, pattern: str, table: str) -> Look:
+    """Request one list or search as the shop's owner, and pair its ids with the shop's ids in `table`.
+
+    For an existing shop, only the first rows of a list are checked, and a search must find just this scenario's items.
+    """
     path, existing = pattern.format(word=system.word), store.shop.existing
-    rows = islice(store.owner.each_row(path), _SAMPLE) if existing else store.owner.rows(path)
-    seen, own = frozenset(str(row["id"]) for row in rows), frozenset(system.truth.ids(table, store.shop.tenant_id))
+    rows = islice(store.owner.each_row(path), _SAMPLE_ROWS) if existing else store.owner.rows(path)
+    returned, expected = (
+        frozenset(str(row["id"]) for row in rows),
+        frozenset(system.truth.ids(table, store.shop.tenant_id)),
+    )
     if existing:
-        own &= seen if path == pattern else {piece.id for piece in store.pieces}
-    return Look(store.shop.company_name, path, seen, own)
+        expected &= returned if path == pattern else {piece.id for piece in store.pieces}
+    return Look(store.shop.company_name, path, returned, expected)
 
 
 def show_each_its_own() -> ComplaintMatcher[Sights]:
-    """Matches when every list equals what is stored; a list of which nothing is stored proves nothing."""
+    """Match if each list has exactly the shop's stored rows. A list without any fails, because it proves nothing."""
 
-    def complaints(sights: Sights) -> list[str]:
-        empty = [f"nothing was stored to be seen in {look.path}" for look in sights.looks if not look.own]
-        return [text for look in sights.looks for text in look.complaints()] + empty
+    def complaints(results: Sights) -> list[str]:
+        problems = []
+        for listing in results.looks:
+            problems += listing.complaints()
+        for listing in results.looks:
+            if not listing.own:
+                problems.append(f"{listing.path} could not be checked, because the shop has no stored rows for it")
+        return problems
 
     return without_complaints("each shop sees exactly its own rows", complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class RowSecurity:
-    """The database's own guard of every table with data of shops, and the application's rights."""
+    """The row-level security settings of all tenant tables, and the attributes of the application's database role."""
 
     tables: Sequence[Row]
     role: str
@@ -113,62 +130,68 @@ class RowSecurity:
 
 
 def look_up_access_rules(world: World) -> RowSecurity:
-    """Reads the guards from the leading member's own catalogue."""
+    """Read the row-level security settings and the application role's attributes from the database primary."""
     system = shop_of(world)
     role = system.configured(f"{system.own.settings}/{system.own.role_setting}")
-    return RowSecurity(system.truth.ask(_FENCES), role, system.truth.ask(_ROLE, [role]))
+    return RowSecurity(system.truth.ask(_ROW_SECURITY_SQL), role, system.truth.ask(_ROLE_SQL, [role]))
 
 
 def protect_every_table() -> ComplaintMatcher[RowSecurity]:
-    """Matches when no table is open and the application's role cannot get around the guard."""
+    """Match if every tenant table enforces row-level security, and the application's role cannot bypass it."""
 
-    def complaints(fences: RowSecurity) -> list[str]:
-        found = [] if fences.tables else ["no table with data of shops was found"]
-        for row in fences.tables:
+    def complaints(security: RowSecurity) -> list[str]:
+        problems = [] if security.tables else ["no table with tenant data was found"]
+        for row in security.tables:
             if not (row["enabled"] and row["forced"]):
-                found.append(f"{row['name']} is not fenced (row security {'not forced' if row['enabled'] else 'off'})")
+                state = "not forced" if row["enabled"] else "off"
+                problems.append(f"the table {row['name']} is not protected (row security {state})")
             if row["policies"] != 1 or row["all_policies"] != 1:
-                found.append(f"{row['name']} has {row['all_policies']} policies, {row['policies']} of them by shop")
-            if row["owner"] == fences.role:
-                found.append(f"{row['name']} belongs to the application's own role")
-        if not fences.rights:
-            found.append(f"the application's role {fences.role} does not exist")
-        for row in fences.rights:
-            found += [f"{fences.role} is superuser"] if row["superuser"] else []
-            found += [f"{fences.role} may bypass row security"] if row["bypasses"] else []
-        return found
+                problems.append(
+                    f"{row['name']} has {row['all_policies']} policies, of which {row['policies']} filter by tenant, "
+                    "but it should have only the one that does"
+                )
+            if row["owner"] == security.role:
+                problems.append(f"{row['name']} belongs to the application's own role")
+        if not security.rights:
+            problems.append(f"the application's role {security.role} does not exist")
+        for row in security.rights:
+            if row["superuser"]:
+                problems.append(f"{security.role} is superuser")
+            if row["bypasses"]:
+                problems.append(f"{security.role} may bypass row security")
+        return problems
 
     return without_complaints("row security forced on every table, the application's role bound by it", complaints)
 
 
 def intrude(system: Shop, intruder: Store, victim: Store, attempt: str) -> InvalidRequests:
-    """Tries to read, sell or adjust the first piece of another shop, whose number is known."""
-    piece = victim.pieces[0].id
+    """As the `intruder` shop, try to "read", "sell" or "adjust" (`attempt`) the `victim` shop's first item by id."""
+    item_id = victim.pieces[0].id
     before = stored_about(system, victim)
     calls = {
-        "read": lambda: intruder.owner.item(piece),
-        "sell": lambda: intruder.till.sell(intruder.shop.terminal_id, [(piece, 1)]),
-        "adjust": lambda: intruder.owner.adjust(piece, "SET", 0),
+        "read": lambda: intruder.owner.item(item_id),
+        "sell": lambda: intruder.till.sell(intruder.shop.terminal_id, [(item_id, 1)]),
+        "adjust": lambda: intruder.owner.adjust(item_id, "SET", 0),
     }
-    answer = calls[attempt]()
-    returned = f"rows of another shop were returned: the attempt to {attempt} was answered {answer.status}"
-    tried = InvalidRequest(f"the attempt to {attempt}", answer, returned)
-    what = f"The attempt to {attempt} a ring of another shop"
-    return InvalidRequests(what, [tried], lambda: changed(before, stored_about(system, victim)))
+    response = calls[attempt]()
+    consequence = f"rows of another shop were returned: the attempt to {attempt} got status {response.status}"
+    request = InvalidRequest(f"the attempt to {attempt}", response, consequence)
+    description = f"The attempt to {attempt} a ring of another shop"
+    return InvalidRequests(description, [request], lambda: changed(before, stored_about(system, victim)))
 
 
 def stored_about(system: Shop, victim: Store) -> Mapping[str, Any]:
-    """The piece's row, its adjustments and the lines that sold it, whoever stored them."""
-    piece = victim.pieces[0].id
+    """Read the row, stock adjustments and sale lines of the shop's first item, whichever tenant wrote them."""
+    item_id = victim.pieces[0].id
     adjustments = "SELECT * FROM stock_adjustments WHERE item_id = %s ORDER BY id"
     lines = "SELECT * FROM sale_items WHERE inventory_item_id = %s ORDER BY id"
     return {
-        "piece": system.truth.item(piece),
-        "adjustments": system.truth.ask(adjustments, [piece]) if system.own.stock_history else [],
-        "lines": system.truth.ask(lines, [piece]),
+        "piece": system.truth.item(item_id),
+        "adjustments": system.truth.ask(adjustments, [item_id]) if system.own.stock_history else [],
+        "lines": system.truth.ask(lines, [item_id]),
     }
 
 
 def changed(before: Mapping[str, Any], after: Mapping[str, Any]) -> list[str]:
-    """What is stored about a piece otherwise than before."""
+    """Return a message for each group of another shop's rows that differs between two readings."""
     return [f"{name} of another shop changed" for name in after if after[name] != before[name]]

@@ -1,4 +1,4 @@
-"""What an attempt left behind in a shop: every stored row that carries the shop's id, before and after."""
+"""Takes snapshots of all of a shop's rows, to check that a rejected request has changed nothing."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from typing import Any
 from holdfast import Unknown
 from holdfast_examples.jewelry_shop.binding.stored_rows import THROUGH_PARENT, Truth, of_shop
 
-# Every table with rows of shops, whatever there will be one day.
-_TABLES = """
+# Finds the tables by their tenant_id column, so that future tables are covered too.
+_TENANT_TABLES_SQL = """
 SELECT format('%I', c.relname) AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 JOIN pg_attribute a ON a.attrelid = c.oid AND a.attname = 'tenant_id' AND NOT a.attisdropped
 WHERE n.nspname = 'public' AND c.relkind IN ('r', 'p') ORDER BY c.relname
 """
-# The last number given in a day: a number that is given to nobody is allowed.
-_WITHOUT_MEANING = frozenset({"sale_counters"})
+# A rejected sale may use up a sale number.
+_IGNORED_TABLES = frozenset({"sale_counters"})
 STOCK = "inventory_items"
 
-Rows = Mapping[str, Mapping[str, Any]]  # by the row's own key
+Rows = Mapping[str, Mapping[str, Any]]  # by `_row_key`
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,60 +33,70 @@ class RowSnapshot:
         return ", ".join(f"{name} {len(rows)}" for name, rows in self.tables.items() if rows)
 
     def only(self, names: Collection[str]) -> RowSnapshot:
-        """The same without the tables that work in the background writes."""
+        """Return a snapshot with only the named tables."""
         return RowSnapshot({name: rows for name, rows in self.tables.items() if name in names})
 
 
-def read_snapshot(truth: Truth, tenant: str) -> RowSnapshot:
-    """Every row of a shop, read by one question and so at one moment. Raises Unknown when there is no such table."""
-    marked = {str(row["name"]) for row in truth.ask(_TABLES)} - {*_WITHOUT_MEANING, *truth.unread}
-    if not marked:
-        raise Unknown("the database shows no table with rows of shops")
-    names = sorted({*marked, *THROUGH_PARENT})
-    where = {name: "tenant_id = %s" if name in marked else of_shop(name) for name in names}
+def read_snapshot(database: Truth, tenant: str) -> RowSnapshot:
+    """Read all of a shop's rows in one query, so that they are consistent. Raise Unknown if there is no
+    tenant table.
+    """
+    tenant_tables = {str(row["name"]) for row in database.ask(_TENANT_TABLES_SQL)} - {
+        *_IGNORED_TABLES,
+        *database.unread,
+    }
+    if not tenant_tables:
+        raise Unknown("the database has no table with a tenant_id column")
+    names = sorted({*tenant_tables, *THROUGH_PARENT})
+    where = {name: "tenant_id = %s" if name in tenant_tables else of_shop(name) for name in names}
     # The names come from the database's own catalogue, quoted by it; the id is a parameter.
     parts = [f"SELECT '{name}' AS name, to_jsonb(x)::text AS row FROM {name} x WHERE {where[name]}" for name in names]  # noqa: S608
-    found: dict[str, dict[str, Mapping[str, Any]]] = {name: {} for name in names}
-    for stored in truth.ask(" UNION ALL ".join(parts), [tenant] * len(names)):
+    tables: dict[str, dict[str, Mapping[str, Any]]] = {name: {} for name in names}
+    for stored in database.ask(" UNION ALL ".join(parts), [tenant] * len(names)):
         row = json.loads(str(stored["row"]))
-        found[str(stored["name"])][_key(row)] = row
-    return RowSnapshot(found)
+        tables[str(stored["name"])][_row_key(row)] = row
+    return RowSnapshot(tables)
 
 
-def _key(row: Mapping[str, Any]) -> str:
-    """The id where a table has one, else the whole row."""
+def _row_key(row: Mapping[str, Any]) -> str:
+    """Return the row's id, or the whole row as JSON if it has none."""
     return str(row["id"]) if "id" in row else json.dumps(row, sort_keys=True)
 
 
-def left_behind(before: RowSnapshot, after: RowSnapshot, culprit: str) -> list[str]:
-    """What is stored otherwise than before, in words; `culprit` is whose doing it is, such as "a refused sale"."""
-    found = []
+def left_behind(before: RowSnapshot, after: RowSnapshot, action: str) -> list[str]:
+    """Describe the rows that were added, removed or changed. The messages blame `action`, such as "a refused sale"."""
+    messages = []
     for name in sorted({*before.tables, *after.tables}):
         old, new = before.tables.get(name, {}), after.tables.get(name, {})
         if name == STOCK:
-            found += _lowered(old, new, culprit)
+            messages += _describe_stock_decreases(old, new, action)
         added, removed = len(new.keys() - old.keys()), len(old.keys() - new.keys())
         changed = sum(1 for key in old.keys() & new.keys() if old[key] != new[key])
-        counts = (("left", added), ("removed", removed), ("changed", changed))
-        told = [f"{word} {number}" for word, number in counts if number]
-        found += [f"{culprit} {' and '.join(told)} rows of {name}"] if told else []
-    return found
+        counts = (("added", added), ("removed", removed), ("changed", changed))
+        changes = [f"{verb} {count}" for verb, count in counts if count]
+        if changes:
+            messages.append(f"{action} {' and '.join(changes)} rows of {name}")
+    return messages
 
 
-def watch(truth: Truth, tenant: str, culprit: str, names: Collection[str] = ()) -> Callable[[], list[str]]:
-    """Remembers all rows of a shop, or those of some tables; the answer tells whenever asked what has changed since."""
+def watch(database: Truth, tenant: str, action: str, tables: Collection[str] = ()) -> Callable[[], list[str]]:
+    """Take a snapshot of a shop's rows, and return a function that describes what has changed since.
 
-    def look() -> RowSnapshot:
-        seen = read_snapshot(truth, tenant)
-        return seen.only(names) if names else seen
+    The messages blame `action`, such as "a refused sale". `tables` limits the snapshot to those tables.
+    """
 
-    before = look()
-    return lambda: left_behind(before, look(), culprit)
+    def take_snapshot() -> RowSnapshot:
+        snapshot = read_snapshot(database, tenant)
+        return snapshot.only(tables) if tables else snapshot
+
+    before = take_snapshot()
+    return lambda: left_behind(before, take_snapshot(), action)
 
 
-def _lowered(old: Rows, new: Rows, culprit: str) -> list[str]:
+def _describe_stock_decreases(old: Rows, new: Rows, action: str) -> list[str]:
+    """Return a message that blames `action` for each item whose quantity has decreased."""
     return [
-        f"stock lowered by {culprit}: {row['sku']} had {row['quantity']}, has {new[key]['quantity']}"
+        f"stock lowered by {action}: {row['sku']} had {row['quantity']}, has {new[key]['quantity']}"
         for key, row in old.items()
         if key in new and int(new[key]["quantity"]) < int(row["quantity"])
     ]

@@ -1,4 +1,4 @@
-"""Two busy shops on the same instances: does every answer carry only what belongs to its caller?"""
+"""Sends requests as two shops to the same pods at once, to check that no response leaks the other shop's data."""
 
 from __future__ import annotations
 
@@ -24,97 +24,114 @@ from holdfast_examples.jewelry_shop.binding.tenants.answers import (
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import RowSnapshot, read_snapshot
 
 _SEARCH = "/api/pos/search/products/"
-_FORM = AnswerForm("shop", "employee", cached=_SEARCH)  # only the till search is answered from the cache
-_WORDS = ("RING", "ring band")  # the same for both shops
-_STOCK = 5000  # pieces to sell: more than anybody can in the time
-_LASTS_S = 20.0  # seconds: some 250 answers to each shop, of which NEEDED must be good
-NEEDED = 200  # answers to each shop without which nothing is said: each process of each instance has served both
-_ROUND_S = 0.8  # one round of calls by both shops: about 30 calls a second, far below what would make the shop grow
-_BASKET_S = 120  # seconds that a parked basket lives: longer than the scenario
+_LAYOUT = AnswerForm("shop", "employee", cached=_SEARCH)  # only the till search is served from the cache
+_SEARCH_TERMS = ("RING", "ring band")  # the same for both shops
+_STOCK = 5000  # more units than can be sold in the time
+_DURATION_S = 20.0  # gives each shop about 250 responses
+NEEDED = 200  # successful responses per shop, so that every process of every pod has served both shops
+_ROUND_S = 0.8  # about 30 requests a second in total, far too few to trigger the autoscaler
+_BASKET_TTL_S = 120  # longer than the scenario
 _BASKET = "counter-1"  # the same name in both shops
 
 Call = tuple[str, str, Body | None]
 
 
 def work_side_by_side(
-    system: Shop, stores: Sequence[Store], seconds: float = _LASTS_S, clock: Clock = REAL_CLOCK
+    system: Shop, stores: Sequence[Store], seconds: float = _DURATION_S, clock: Clock = REAL_CLOCK
 ) -> SideBySide:
-    """Both shops make the same mixture of calls at the same time, round after round."""
+    """Send the same mix of requests as all the shops concurrently for `seconds`, and return each shop's responses."""
     baskets = {store.shop.slug: f"basket of {store.shop.slug} {secrets.token_hex(4)}" for store in stores}
-    plans = {store.shop.slug: _calls(store, baskets[store.shop.slug], system.own) for store in stores}
-    answers: dict[str, list[HttpResponse]] = {store.shop.slug: [] for store in stores}
+    plans = {store.shop.slug: _prepare_requests(store, baskets[store.shop.slug], system.own) for store in stores}
+    responses: dict[str, list[HttpResponse]] = {store.shop.slug: [] for store in stores}
     deadline = Deadline(seconds, clock)
     with ThreadPoolExecutor(max_workers=sum(map(len, plans.values()))) as pool:
         while not deadline.over:
             round_over = Deadline(_ROUND_S, clock)
-            asked = [
-                (store.shop.slug, pool.submit(store.owner.send, *call))
-                for calls in zip(*plans.values(), strict=True)
-                for store, call in zip(stores, calls, strict=True)
-            ]
-            for slug, future in asked:
-                answers[slug].append(future.result())
+            futures = []
+            for calls in zip(*plans.values(), strict=True):
+                for store, call in zip(stores, calls, strict=True):
+                    futures.append((store.shop.slug, pool.submit(store.owner.send, *call)))
+            for slug, future in futures:
+                responses[slug].append(future.result())
             clock.sleep(round_over.left())
-    known = {store.shop.slug: _belongings(system, store, baskets[store.shop.slug]) for store in stores}
-    _demand_common_instances(system.own, answers)
-    return SideBySide([_heard(store, answers, known) for store in stores])
+    identifiers = {store.shop.slug: _read_identifiers(system, store, baskets[store.shop.slug]) for store in stores}
+    _require_shared_pod(system.own, responses)
+    return SideBySide([_tenant_responses(store, responses, identifiers) for store in stores])
 
 
-def _calls(store: Store, basket: str, able: Own) -> list[Call]:
+def _prepare_requests(store: Store, basket: str, settings: Own) -> list[Call]:
+    """Stock an item to sell, and return one round of a shop's requests as (method, path, body)."""
     piece = store.stock("RING-CHAIN", "10.00", _STOCK)
-    searches: list[Call] = [("GET", f"{_SEARCH}?q={words}", None) for words in _WORDS]
-    looks = ["/api/user/profile/", "/api/inventory/items/?search=RING", "/api/branches/", "/api/terminals/"]
-    parked = f"/api/pos/drafts/{_BASKET}/"
-    baskets: list[Call] = [("PUT", parked, {"content": basket, "ttl_s": _BASKET_S}), ("GET", parked, None)]
-    return [
-        *searches,
-        *(("GET", path, None) for path in [*looks, "/api/inventory/categories/", f"/api/inventory/items/{piece.id}/"]),
-        ("GET", "/api/sales/", None),
-        _sale(store, piece),
-        *(baskets if able.drafts else []),
+    paths = [f"{_SEARCH}?q={term}" for term in _SEARCH_TERMS]
+    paths += [
+        "/api/user/profile/",
+        "/api/inventory/items/?search=RING",
+        "/api/branches/",
+        "/api/terminals/",
+        "/api/inventory/categories/",
+        f"/api/inventory/items/{piece.id}/",
+        "/api/sales/",
     ]
+    requests: list[Call] = [("GET", path, None) for path in paths]
+    requests.append(_sale_request(store, piece))
+    if settings.drafts:
+        basket_path = f"/api/pos/drafts/{_BASKET}/"
+        requests += [("PUT", basket_path, {"content": basket, "ttl_s": _BASKET_TTL_S}), ("GET", basket_path, None)]
+    return requests
 
 
-def _sale(store: Store, piece: Piece) -> Call:
+def _sale_request(store: Store, piece: Piece) -> Call:
+    """Return the method, path and body of a request that sells one unit of the item."""
     body = order(store.shop.terminal_id, [{"inventory_item_id": piece.id, "quantity": 1}])
     return "POST", "/api/pos/sales/create/", body
 
 
-def _belongings(system: Shop, store: Store, basket: str) -> Belongings:
-    trace: RowSnapshot = read_snapshot(system.truth, store.shop.tenant_id)
-    people = trace.tables.get("users", {})
-    if not people:
-        raise Unknown(f"nobody of {store.shop.company_name} is stored")
-    ids = {key for rows in trace.tables.values() for key in rows if ID.fullmatch(key)} | {store.shop.tenant_id}
-    words = {str(row["sku"]) for row in trace.tables.get("inventory_items", {}).values()}
-    words |= {str(row["username"]) for row in people.values()} | {store.shop.slug, basket}
-    return Belongings(frozenset(ids), frozenset(int(row["id"]) for row in people.values()), frozenset(words))
+def _read_identifiers(system: Shop, store: Store, basket: str) -> Belongings:
+    """Read the ids and unique strings that identify a shop's data, and add the content of its `basket`."""
+    snapshot: RowSnapshot = read_snapshot(system.truth, store.shop.tenant_id)
+    users = snapshot.tables.get("users", {})
+    if not users:
+        raise Unknown(f"the database has no users of {store.shop.company_name}")
+    ids = {store.shop.tenant_id}
+    for rows in snapshot.tables.values():
+        ids.update(key for key in rows if ID.fullmatch(key))
+    strings = {str(row["sku"]) for row in snapshot.tables.get("inventory_items", {}).values()}
+    strings |= {str(row["username"]) for row in users.values()} | {store.shop.slug, basket}
+    return Belongings(frozenset(ids), frozenset(int(row["id"]) for row in users.values()), frozenset(strings))
 
 
-def _heard(store: Store, answers: Mapping[str, list[HttpResponse]], known: Mapping[str, Belongings]) -> TenantAnswers:
+def _tenant_responses(
+    store: Store, responses: Mapping[str, list[HttpResponse]], identifiers: Mapping[str, Belongings]
+) -> TenantAnswers:
+    """Combine a shop's responses with its own identifiers and those of the other shops. Both mappings are by slug."""
     slug = store.shop.slug
-    others = [belongings for name, belongings in known.items() if name != slug]
+    others = [other for name, other in identifiers.items() if name != slug]
     foreign = Belongings(
-        frozenset().union(*(one.ids for one in others)),
-        frozenset().union(*(one.people for one in others)),
-        frozenset().union(*(one.words for one in others)),
+        frozenset().union(*(other.ids for other in others)),
+        frozenset().union(*(other.people for other in others)),
+        frozenset().union(*(other.words for other in others)),
     )
-    return TenantAnswers(store.shop.company_name, answers[slug], known[slug], foreign, _FORM)
+    return TenantAnswers(store.shop.company_name, responses[slug], identifiers[slug], foreign, _LAYOUT)
 
 
-def _demand_common_instances(able: Own, answers: Mapping[str, list[HttpResponse]]) -> None:
-    if not able.served_by_header:
+def _require_shared_pod(settings: Own, responses: Mapping[str, list[HttpResponse]]) -> None:
+    """Raise Unknown unless at least one pod has served all shops. Skip the check if responses do not name
+    their pod.
+    """
+    if not settings.served_by_header:
         return
-    served = [{answer.headers.get("x-served-by", "") for answer in told} - {""} for told in answers.values()]
-    if not set.intersection(*served):
-        raise Unknown("no instance has served both shops: they were not side by side")
+    pods_per_shop = []
+    for shop_responses in responses.values():
+        pods_per_shop.append({response.headers.get("x-served-by", "") for response in shop_responses} - {""})
+    if not set.intersection(*pods_per_shop):
+        raise Unknown("no pod served both shops, so a leak within a pod could not have been detected")
 
 
 def demand_own(world: World) -> None:
-    """Raises Broken when a shop saw anything of another one, or a list that was opened hid anything of its own."""
-    answered = world.things.find(SideBySide)
-    if answered:
-        expect(answered, carry_only_their_own(NEEDED), "A shop was given an answer of another one")
+    """Raise Broken if an earlier step's responses showed a shop another shop's data, or hid some of its own."""
+    responses = world.things.find(SideBySide)
+    if responses:
+        expect(responses, carry_only_their_own(NEEDED), "A shop received data that is not its own")
     else:
-        sights = world.things.get(isolation.Sights)
-        expect(sights, isolation.show_each_its_own(), "A shop does not see exactly what is its own")
+        results = world.things.get(isolation.Sights)
+        expect(results, isolation.show_each_its_own(), "A shop does not see exactly its own data")

@@ -1,4 +1,4 @@
-"""A suspended shop: what its people are told at every instance, and whether its neighbour goes on selling."""
+"""Checks that every pod rejects the users of a suspended shop, while other shops keep working."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
-_LOOKS = ("/api/user/profile/", "/api/branches/", "/api/inventory/items/", "/api/sales/")
-_EACH = 4  # an instance has several processes; so many calls reach each of them, as a rule
-_ENTRANCE = "the entrance"
+_READ_PATHS = ("/api/user/profile/", "/api/branches/", "/api/inventory/items/", "/api/sales/")
+_REQUESTS_PER_POD = 4  # usually enough to reach each of a pod's processes
+_INGRESS = "the ingress"
 
 Call = tuple[str, str, Body | None]
 
 
 @dataclass(frozen=True, slots=True)
 class PlacedAnswer:
-    """What one call was told, and where."""
+    """A response, with the name of the pod or ingress to which the request was sent."""
 
     place: str
     answer: HttpResponse
@@ -31,74 +31,87 @@ class PlacedAnswer:
 
 @dataclass(frozen=True, slots=True)
 class CallsEverywhere:
-    """Calls of one shop's people at every instance and through the entrance."""
+    """The responses that one shop's users got from every pod and from the ingress."""
 
     company: str
     told: Sequence[PlacedAnswer]
 
     def __str__(self) -> str:
-        return f"{len(self.told)} calls of {self.company}"
+        return f"{len(self.told)} requests by {self.company}"
 
 
 def work_everywhere(system: Shop, stores: Sequence[Store]) -> None:
-    """The people of both shops look around at every instance, so that each of them knows both shops.
+    """Send reads as each shop to every pod, so that each pod has recently served all of the shops.
 
-    Raises Unknown when one of them is not served: what comes later would prove nothing.
+    Raise Unknown if a request fails, because a later rejection would then prove nothing.
     """
     for store in stores:
-        for one in _everywhere(system, store.owner, [("GET", path, None) for path in _LOOKS] * _EACH):
-            if one.answer.status != 200:
-                raise Unknown(f"{store.shop.company_name} is not served at {one.place}: {one.answer}")
+        for result in _send_everywhere(
+            system, store.owner, [("GET", path, None) for path in _READ_PATHS] * _REQUESTS_PER_POD
+        ):
+            if result.answer.status != 200:
+                raise Unknown(f"{store.shop.company_name} is not served at {result.place}: {result.answer}")
 
 
-def decide(word: str, world: World, company: str) -> None:
-    """The platform administrator suspends ("suspend") or reopens ("resume") a shop. Raises Broken when refused."""
+def decide(action: str, world: World, company: str) -> None:
+    """As the platform administrator, "suspend" or "resume" (`action`) a shop. Raise Broken if that is rejected."""
     system, store = shop_of(world), world.things.get(Store, company)
-    path = f"/api/platform/shops/{store.shop.tenant_id}/{word}/"
+    path = f"/api/platform/shops/{store.shop.tenant_id}/{action}/"
     answer = system.shops.administrator().send("POST", path)
-    expect(answer, answered(200), f'The platform administrator cannot {word} "{company}"')
+    expect(answer, answered(200), f'The platform administrator cannot {action} "{company}"')
 
 
 def try_everything(system: Shop, store: Store) -> InvalidRequests:
-    """Every call that the people of a suspended shop can make, at every instance and through the entrance."""
+    """Call the API's endpoints as the owner of a suspended shop, at every pod and through the ingress."""
     company = store.shop.company_name
-    told = _everywhere(system, store.owner, [_sale_of(store), *_calls(store, system.own)])
-    return InvalidRequests(f"Working in {company}", [tried(company, one) for one in told])
+    results = _send_everywhere(system, store.owner, [_sale_request(store), *_endpoint_requests(store, system.own)])
+    return InvalidRequests(f"Working in {company}", [tried(company, result) for result in results])
 
 
-def tried(company: str, one: PlacedAnswer) -> InvalidRequest:
-    """One call of a suspended shop, as it is told when it is not refused."""
-    sold = one.answer.path == SALE and one.answer.status == 201
-    consequence = f"suspended shop can still sell: {company} at {one.place}" if sold else ""
-    return InvalidRequest(f"{one.answer.method} {one.answer.path} at {one.place}", one.answer, consequence)
+def tried(company: str, result: PlacedAnswer) -> InvalidRequest:
+    """Wrap a suspended shop's response as a request that must be rejected, with a special message for a sale."""
+    sold = result.answer.path == SALE and result.answer.status == 201
+    consequence = f"suspended shop can still sell: {company} at {result.place}" if sold else ""
+    return InvalidRequest(f"{result.answer.method} {result.answer.path} at {result.place}", result.answer, consequence)
 
 
 def work(system: Shop, store: Store) -> CallsEverywhere:
-    """Looks of everybody in a shop, with the sign-ins that they had, and a sale: at every instance and the entrance."""
-    looks: list[Call] = [("GET", path, None) for path in _LOOKS]
-    told = [*_everywhere(system, store.owner, looks), *_everywhere(system, store.till, [_sale_of(store), *looks])]
-    return CallsEverywhere(store.shop.company_name, told)
+    """Send reads and a sale with the shop's existing sessions, at every pod and through the ingress."""
+    reads: list[Call] = [("GET", path, None) for path in _READ_PATHS]
+    results = [
+        *_send_everywhere(system, store.owner, reads),
+        *_send_everywhere(system, store.till, [_sale_request(store), *reads]),
+    ]
+    return CallsEverywhere(store.shop.company_name, results)
 
 
-def _everywhere(system: Shop, session: Session, calls: Sequence[Call]) -> list[PlacedAnswer]:
-    def ask(way: Session) -> list[HttpResponse]:
-        return [way.send(*call) for call in calls]
+def _send_everywhere(system: Shop, session: Session, calls: Sequence[Call]) -> list[PlacedAnswer]:
+    """Send the requests through the ingress and directly to every application pod, and return all responses."""
 
-    told = {_ENTRANCE: ask(session), **system.every_instance(lambda pod: ask(system.at_instance(session, pod)))}
-    return [PlacedAnswer(place, answer) for place, answers in told.items() for answer in answers]
+    def send_all(client: Session) -> list[HttpResponse]:
+        return [client.send(*call) for call in calls]
+
+    by_target = {_INGRESS: send_all(session)}
+    by_target.update(system.every_instance(lambda pod: send_all(system.at_instance(session, pod))))
+    results = []
+    for target, responses in by_target.items():
+        results += [PlacedAnswer(target, response) for response in responses]
+    return results
 
 
-def _sale_of(store: Store) -> Call:
+def _sale_request(store: Store) -> Call:
+    """Return the method, path and body of a request that sells one unit of the shop's first item."""
     line = {"inventory_item_id": store.pieces[0].id, "quantity": 1}
     return "POST", SALE, order(store.shop.terminal_id, [line])
 
 
-def _calls(store: Store, able: Own) -> list[Call]:
+def _endpoint_requests(store: Store, settings: Own) -> list[Call]:
+    """Return a (method, path, body) request for each tenant endpoint that the deployment has, except for a sale."""
     piece, sale = store.pieces[0].id, str(store.confirmed[0].json_field("id"))
     line = {"inventory_item_id": piece, "quantity": 1}
     change = {"adjustment_type": "ADD", "quantity": 1, "reason": "stocktaking"}
     paths = [
-        *_LOOKS,
+        *_READ_PATHS,
         f"/api/branches/{store.shop.branch_id}/",
         "/api/terminals/",
         "/api/pos/terminals/",
@@ -106,30 +119,41 @@ def _calls(store: Store, able: Own) -> list[Call]:
         f"/api/inventory/items/{piece}/",
         "/api/pos/search/products/?q=RING",
         f"/api/sales/{sale}/",
-        *([f"/api/sales/{sale}/receipt/", "/api/reports/day/"] if able.receipts else []),
-        *(["/api/pricing/gold/"] if able.gold_price else []),
-        *(["/api/inventory/export/"] if able.export else []),
-        *(["/api/pos/drafts/counter/"] if able.drafts else []),
     ]
-    changes: list[Call] = [
+    if settings.receipts:
+        paths += [f"/api/sales/{sale}/receipt/", "/api/reports/day/"]
+    if settings.gold_price:
+        paths.append("/api/pricing/gold/")
+    if settings.export:
+        paths.append("/api/inventory/export/")
+    if settings.drafts:
+        paths.append("/api/pos/drafts/counter/")
+    reads: list[Call] = [("GET", path, None) for path in paths]
+    writes: list[Call] = [
         ("POST", "/api/pos/calculate-totals/", order(store.shop.terminal_id, [line])),
         ("POST", "/api/inventory/items/create/", store.description("RING", "750.00", 1)),
         ("POST", "/api/inventory/categories/create/", {"name": "Chains", "parent": None}),
         ("POST", f"/api/inventory/items/{piece}/adjust-stock/", change),
         ("POST", "/api/branches/", {"name": "Harbour", "address": "Quay 1", "phone": "0100"}),
         ("POST", "/api/terminals/", {"terminal_id": "till-9", "branch": store.shop.branch_id}),
-        *([("POST", "/api/jobs/valuations/", {"pace_ms": 0})] if able.jobs else []),
-        *([("PUT", "/api/pos/drafts/counter/", {"content": "x", "ttl_s": 60})] if able.drafts else []),
     ]
-    return [*(("GET", path, None) for path in paths), *changes]
+    if settings.jobs:
+        writes.append(("POST", "/api/jobs/valuations/", {"pace_ms": 0}))
+    if settings.drafts:
+        writes.append(("PUT", "/api/pos/drafts/counter/", {"content": "x", "ttl_s": 60}))
+    return reads + writes
 
 
 def are_all_served() -> ComplaintMatcher[CallsEverywhere]:
-    """Matches when every call was done."""
+    """Match if at least one request was sent, and every request got a 2xx response."""
 
     def complaints(calls: CallsEverywhere) -> list[str]:
-        wrong = [one for one in calls.told if not 200 <= one.answer.status < 300]  # the statuses that mean "done"
-        found = [f"{one.place} answered {one.answer.status}: {one.answer.describe_error()}" for one in wrong]
-        return found if calls.told else ["nobody called"]
+        if not calls.told:
+            return ["no request was sent"]
+        problems = []
+        for result in calls.told:
+            if not 200 <= result.answer.status < 300:
+                problems.append(f"{result.place} returned {result.answer.status}: {result.answer.describe_error()}")
+        return problems
 
-    return without_complaints("every call served", complaints)
+    return without_complaints("every request succeeds", complaints)

@@ -1,4 +1,4 @@
-# The repository admits the copies of this namespace.
+# The backup repository must admit the restored copies that belong to this namespace.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# Every program may use half as much of a processor.
+# Halves the CPU limits.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

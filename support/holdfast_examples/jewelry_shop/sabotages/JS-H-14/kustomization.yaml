@@ -1,4 +1,4 @@
-# Nobody is told which instance has answered.
+# Responses do not name the pod that served them.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The last migration of the sales is left out.
+# The last migration of the sales app is not applied.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

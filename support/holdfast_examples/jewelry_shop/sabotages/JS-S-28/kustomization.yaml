@@ -1,4 +1,4 @@
-# Watchers know servers by address only, while the servers announce names.
+# The Sentinels accept only IP addresses, while the servers announce host names.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The database's data goes with its pods.
+# The database's data is lost when its pods are deleted.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The database's supervisor labels copies like the leader.
+# Patroni gives the replicas the primary's label.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -7,6 +7,6 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/env/-
         value: {name: PATRONI_KUBERNETES_FOLLOWER_LABEL_VALUE, value: master}
-  - target: {kind: StatefulSet, name: pgbackrest}   # it finds the leader by that label: its first backup is not waited for
+  - target: {kind: StatefulSet, name: pgbackrest}   # it finds the primary by that label, so do not wait for its first backup
     patch: |
       - {op: remove, path: /spec/template/spec/containers/0/startupProbe}
