@@ -69,7 +69,7 @@ def workers(monkeypatch, control):
 )
 def test_the_ping_is_retried_once_after_a_connection_error(workers, control, pings, expected):
     control.pings = list(pings)
-    assert workers.answering() == expected
+    assert workers.responding_workers() == expected
     assert not control.pings, "not all expected pings were sent"
 
 
@@ -92,5 +92,5 @@ def test_replies_count_even_if_the_ping_is_still_listening_at_the_timeout(
 
     control.ping, workers._PING_LIMIT_S = ping, 0
     monkeypatch.setattr(workers._ping_executor, "submit", submit)
-    assert workers.answering() == expected
+    assert workers.responding_workers() == expected
     over.set()

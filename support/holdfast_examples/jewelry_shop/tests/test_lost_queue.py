@@ -64,7 +64,7 @@ def worker(tmp_path_factory):
     settings = surroundings(folder / "packages.txt")
 
     def run(script: str, *arguments: str) -> bool:
-        command = [PYTHON, "-c", script, HOME / "app/shop/jobs/lost_queue.py", f"redis://{HERE}:{port}", *arguments]
+        command = [PYTHON, "-c", script, HOME / "app/shop/jobs/kombu_patches.py", f"redis://{HERE}:{port}", *arguments]
         result = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
         assert result.returncode == 0, result.stderr
         return result.stdout.split()[-1] == "True"

@@ -26,7 +26,7 @@ def connection(monkeypatch, switched):
     state = SimpleNamespace(deadline=time.monotonic() + 10)
     for name, parts in {
         "config": {"config": SimpleNamespace(db_deadline_s=10.0)},
-        "request": {"present_request": lambda: state},
+        "request": {"current_request": lambda: state},
         "sabotage": {"sabotaged": lambda word: word in switched},
     }.items():
         monkeypatch.setitem(sys.modules, f"shop.{name}", SimpleNamespace(**parts))

@@ -50,8 +50,8 @@ def wrapper(monkeypatch, world):
         "shop.database": {},
         "shop.database.connection": {"DeadlineExceededError": LateError},
         "shop.health": {},
-        "shop.health.checker": {"database_is_away": lambda: world.away},
-        "shop.request": {"present_request": lambda: world.request},
+        "shop.health.checker": {"database_is_down": lambda: world.away},
+        "shop.request": {"current_request": lambda: world.request},
     }
     for name, parts in modules.items():
         module = ModuleType(name)

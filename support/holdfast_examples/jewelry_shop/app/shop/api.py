@@ -16,7 +16,7 @@ class _Pagination(PageNumberPagination):
     page_size = 50
 
 
-def page_of(request: Request, rows: QuerySet[Any], as_dict: Callable[[Any], dict[str, Any]]) -> Response:
+def paginated_response(request: Request, rows: QuerySet[Any], as_dict: Callable[[Any], dict[str, Any]]) -> Response:
     """Return the requested page of the rows. Call this inside the transaction, because it runs the query."""
     paginator = _Pagination()
     page: list[Model] = paginator.paginate_queryset(rows, request) or []
@@ -28,11 +28,11 @@ def created(body: dict[str, Any]) -> Response:
     return Response(body, status=status.HTTP_201_CREATED)
 
 
-def money(value: Decimal) -> str:
+def format_money(value: Decimal) -> str:
     """Format an amount with two decimal places."""
     return f"{value:.2f}"
 
 
-def moment(value: datetime | None) -> str | None:
+def format_timestamp(value: datetime | None) -> str | None:
     """Format a time as RFC 3339 in UTC, or return None for None."""
     return value.astimezone(UTC).isoformat().replace("+00:00", "Z") if value else None

@@ -31,7 +31,7 @@ SWITCHES = frozenset(
 
 _SENTINEL_PORT = 26379
 
-Words = Annotated[list[str], NoDecode]
+CommaSeparated = Annotated[list[str], NoDecode]
 
 
 class Config(BaseSettings):
@@ -41,7 +41,7 @@ class Config(BaseSettings):
 
     app_version: str
     shop_host: str
-    django_allowed_hosts: Words
+    django_allowed_hosts: CommaSeparated
 
     postgres_host: str
     postgres_port: int = 5432
@@ -56,7 +56,7 @@ class Config(BaseSettings):
     web_concurrent_max: int = Field(ge=1)
 
     redis_use_sentinel: bool
-    redis_sentinels: Words
+    redis_sentinels: CommaSeparated
     redis_master_name: str
     redis_first_host: str
     redis_timeout_s: float = Field(gt=0)
@@ -78,7 +78,7 @@ class Config(BaseSettings):
     log_level: str = "INFO"
     shop_delay_ms: int = Field(0, ge=0)
     shop_served_by: bool = True
-    shop_switch: Words = []
+    shop_switch: CommaSeparated = []
 
     django_secret_key: str = Field("", repr=False)
     platform_admin_password: str = Field("", repr=False)
@@ -87,7 +87,7 @@ class Config(BaseSettings):
     shop_environment: str = "reference"
 
     @property
-    def watchers(self) -> list[tuple[str, int]]:
+    def sentinel_addresses(self) -> list[tuple[str, int]]:
         """The (host, port) of each Redis Sentinel."""
         parts = (text.partition(":") for text in self.redis_sentinels)
         return [(host, int(port or _SENTINEL_PORT)) for host, _, port in parts]

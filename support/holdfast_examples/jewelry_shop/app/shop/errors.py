@@ -16,12 +16,12 @@ from redis.exceptions import RedisError
 from shop import metrics
 from shop.config import config
 from shop.database.connection import DeadlineExceededError
-from shop.health.checker import database_reason
+from shop.health.checker import database_outage_reason
 from shop.logs import log_event
-from shop.request import present_request
+from shop.request import current_request
 
 
-class Refusal(Exception):
+class RequestRejected(Exception):
     """An exception that ends the request with the given HTTP status and JSON body."""
 
     def __init__(self, status: int, body: dict[str, Any]) -> None:
@@ -30,17 +30,17 @@ class Refusal(Exception):
         self.body = body
 
 
-def refused(detail: str) -> Refusal:
+def invalid_request(detail: str) -> RequestRejected:
     """Return an exception that rejects the request with a 400 and this message."""
-    return Refusal(400, {"detail": detail})
+    return RequestRejected(400, {"detail": detail})
 
 
-def unavailable(error: str, reason: str) -> HttpResponse:
+def unavailable_response(error: str, reason: str) -> HttpResponse:
     """Log and count an outage error, and return its 503 response.
 
     The body's `outcome` is "unknown" if COMMIT was already sent, and otherwise "not_done".
     """
-    state = present_request()
+    state = current_request()
     outcome, request_id = "not_done", ""
     if state is not None:
         state.error = error
@@ -52,9 +52,9 @@ def unavailable(error: str, reason: str) -> HttpResponse:
     return JsonResponse(body, status=503, headers={"Retry-After": "1"})
 
 
-def answer_to(error: BaseException) -> HttpResponse | None:
+def response_for_exception(error: BaseException) -> HttpResponse | None:
     """Return the HTTP response for a rejection or a database or cache outage, or None for any other exception."""
-    if isinstance(error, Refusal):
+    if isinstance(error, RequestRejected):
         return JsonResponse(error.body, status=error.status)
     if isinstance(error, IntegrityError) or not isinstance(error, DatabaseError | psycopg.Error):
         return _cache_error_response(error)
@@ -65,12 +65,14 @@ def _database_error_response(error: BaseException) -> HttpResponse | None:
     """Return a 503 if the error means that the database is unavailable or read-only, and otherwise None."""
     cause = error if isinstance(error, psycopg.Error) else error.__cause__
     if isinstance(cause, psycopg.errors.ReadOnlySqlTransaction):
-        return unavailable("database_read_only", "connected to a follower: read-only transaction")
+        return unavailable_response("database_read_only", "connected to a follower: read-only transaction")
     if isinstance(cause, PoolTimeout | TooManyRequests):
-        return unavailable("database_unavailable", database_reason() or "all connections to the database are in use")
+        return unavailable_response(
+            "database_unavailable", database_outage_reason() or "all connections to the database are in use"
+        )
     if not isinstance(cause, psycopg.OperationalError | psycopg.InterfaceError | type(None)):
         return None
-    return unavailable("database_unavailable", _describe_database_error(cause))
+    return unavailable_response("database_unavailable", _describe_database_error(cause))
 
 
 def _describe_database_error(cause: BaseException | None) -> str:
@@ -86,7 +88,7 @@ def _describe_database_error(cause: BaseException | None) -> str:
 def _cache_error_response(error: BaseException) -> HttpResponse | None:
     """Return a 503 if this is a Redis error, and otherwise None."""
     if isinstance(error, ConnectionInterrupted | RedisError):
-        return unavailable("cache_unavailable", "no cache master answers")
+        return unavailable_response("cache_unavailable", "no cache master answers")
     return None
 
 
@@ -101,16 +103,16 @@ def bad_request(_request: HttpRequest, exception: Exception | None = None) -> Ht
     return JsonResponse({"detail": "The request cannot be accepted as sent."}, status=status)
 
 
-def internal(_request: HttpRequest) -> HttpResponse:
+def server_error(_request: HttpRequest) -> HttpResponse:
     """Log an unhandled exception, and return a 500 in JSON.
 
     Exceptions from other middleware also arrive here, so expected ones still get their usual response.
     """
     error = sys.exc_info()[1]
-    response = answer_to(error) if error is not None else None
+    response = response_for_exception(error) if error is not None else None
     if response is not None:
         return response
-    state = present_request()
+    state = current_request()
     if state is not None:
         state.error = "internal"
     log_event("defect", "a defect of the application", logging.ERROR, error="internal", exc_info=True)

@@ -5,9 +5,9 @@ from typing import Any
 
 from prometheus_client import multiprocess
 
+from shop.concurrency import MAX_QUEUED
 from shop.config import config as settings  # `config` is a setting of gunicorn
 from shop.logs import LOGGING
-from shop.places import WAITING
 
 # Imports create many long-lived objects and little garbage. Collecting it would take a quarter of the startup time,
 # and pods start just when the CPUs are busy.
@@ -16,7 +16,7 @@ gc.disable()
 bind = "0.0.0.0:8000"
 worker_class = "gthread"
 workers = 2
-threads = settings.web_concurrent_max + WAITING + 4  # four stay free for health pages
+threads = settings.web_concurrent_max + MAX_QUEUED + 4  # four stay free for health pages
 preload_app = True
 graceful_timeout = 20
 worker_tmp_dir = "/run/shop"

@@ -8,7 +8,7 @@ from typing import Any
 from pythonjsonlogger.json import JsonFormatter
 
 from shop.config import config
-from shop.request import present_request
+from shop.request import current_request
 
 _logger = logging.getLogger("shop")
 
@@ -25,7 +25,7 @@ class ShopFormatter(JsonFormatter):
         log_data["version"] = config.app_version
         log_data["event"] = getattr(record, "event", record.name)
         log_data["msg"] = record.getMessage()
-        state = present_request()
+        state = current_request()
         if state is not None:
             log_data["request_id"] = state.request_id
             if state.trace_id:

@@ -9,12 +9,12 @@ from django.core.exceptions import DisallowedHost
 from django.http import HttpRequest, HttpResponse
 from rest_framework.response import Response
 
+from shop.concurrency import ConcurrencyLimiter
 from shop.config import config
-from shop.errors import answer_to, bad_request, unavailable
-from shop.health.checker import database_reason
+from shop.errors import bad_request, response_for_exception, unavailable_response
+from shop.health.checker import database_outage_reason
 from shop.logs import log_event
-from shop.places import Places
-from shop.request import RequestState, enter_request, new_request_id
+from shop.request import RequestState, new_request_id, set_current_request
 from shop.sabotage import sabotaged
 
 _MAX_QUEUE_WAIT_S = 3.0  # this wait counts towards the request's deadline
@@ -27,12 +27,12 @@ class RequestMiddleware:
 
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponse]) -> None:
         self._get_response = get_response
-        self._limiter = Places(config.web_concurrent_max)
+        self._limiter = ConcurrencyLimiter(config.web_concurrent_max)
 
     def __call__(self, request: HttpRequest) -> HttpResponse:
         """Handle a request, add the response headers, and log it. Health and metrics bypass the concurrency limit."""
         state = _new_request_state(request)
-        enter_request(state)
+        set_current_request(state)
         unlimited = request.path.startswith("/health/") or request.path == "/metrics"
         if not _host_allowed(request):
             response = bad_request(request)
@@ -50,15 +50,17 @@ class RequestMiddleware:
         return response
 
     def process_exception(self, _request: HttpRequest, exception: Exception) -> HttpResponse | None:
-        """Return the response for an expected exception, or None to leave it to `errors.internal`."""
-        return answer_to(exception)
+        """Return the response for an expected exception, or None to leave it to `errors.server_error`."""
+        return response_for_exception(exception)
 
     def _handle_with_limit(self, request: HttpRequest) -> HttpResponse:
         """Handle the request once a concurrency slot is free, or return a 503 if none becomes free in time."""
-        timeout = 0.0 if database_reason() else _MAX_QUEUE_WAIT_S  # do not queue while the database is down
-        with self._limiter.taken(timeout) as admitted:
+        timeout = 0.0 if database_outage_reason() else _MAX_QUEUE_WAIT_S  # do not queue while the database is down
+        with self._limiter.slot(timeout) as admitted:
             if not admitted:
-                return unavailable("busy", database_reason() or "this instance has too many requests at work")
+                return unavailable_response(
+                    "busy", database_outage_reason() or "this instance has too many requests at work"
+                )
             if config.shop_delay_ms:
                 time.sleep(config.shop_delay_ms / 1000)
             return self._get_response(request)

@@ -35,12 +35,12 @@ class RequestState:
 _current_state: ContextVar[RequestState | None] = ContextVar("request", default=None)
 
 
-def present_request() -> RequestState | None:
+def current_request() -> RequestState | None:
     """Return the state of this thread's HTTP request, or None in Celery workers and background threads."""
     return _current_state.get()
 
 
-def enter_request(state: RequestState) -> None:
+def set_current_request(state: RequestState) -> None:
     """Make this the state of the current thread's request, until the thread's next request replaces it.
 
     It is deliberately not reset, because a streamed response still needs it after the view has returned.

@@ -107,7 +107,7 @@ if config.redis_use_sentinel:
     _redis_options |= {
         "CLIENT_CLASS": "django_redis.client.SentinelClient",
         "CONNECTION_FACTORY": "django_redis.pool.SentinelConnectionFactory",
-        "SENTINELS": config.watchers,
+        "SENTINELS": config.sentinel_addresses,
         "SENTINEL_KWARGS": REDIS_CONNECTION,
     }
 CACHES = {
@@ -122,7 +122,7 @@ CACHES = {
     }
 }
 
-SESSION_ENGINE = "shop.core.stored_signins"
+SESSION_ENGINE = "shop.core.sessions"
 SESSION_COOKIE_NAME = "tenant_sessionid"
 SESSION_COOKIE_AGE = 8 * 3600  # a working day
 CSRF_COOKIE_HTTPONLY = True

@@ -24,8 +24,8 @@ urlpatterns = [
     path("api/user/profile/", accounts.Profile.as_view()),
     path("api/platform/shops/", platform.Shops.as_view()),
     path("api/platform/shops/<uuid:tenant_id>/", platform.OneShop.as_view()),
-    path("api/platform/shops/<uuid:tenant_id>/suspend/", platform.ShopStatus.as_view(), {"word": "suspend"}),
-    path("api/platform/shops/<uuid:tenant_id>/resume/", platform.ShopStatus.as_view(), {"word": "resume"}),
+    path("api/platform/shops/<uuid:tenant_id>/suspend/", platform.ShopStatus.as_view(), {"action": "suspend"}),
+    path("api/platform/shops/<uuid:tenant_id>/resume/", platform.ShopStatus.as_view(), {"action": "resume"}),
     path("api/branches/", branches.Branches.as_view()),
     path("api/branches/<uuid:branch_id>/", branches.OneBranch.as_view()),
     path("api/terminals/", sales.Terminals.as_view()),
@@ -52,4 +52,4 @@ urlpatterns = [
 
 handler400 = "shop.errors.bad_request"
 handler404 = "shop.errors.not_found"
-handler500 = "shop.errors.internal"
+handler500 = "shop.errors.server_error"

@@ -17,7 +17,7 @@ from rest_framework_simplejwt.tokens import RefreshToken
 from shop.config import config
 from shop.core.models import User
 from shop.core.permissions import SignedIn
-from shop.database.tenancy import open_shop, platform_transaction
+from shop.database.tenancy import active_shop_transaction, platform_transaction
 from shop.logs import log_event
 from shop.sabotage import sabotaged
 
@@ -113,7 +113,7 @@ class Profile(APIView):
             with platform_transaction():
                 user = User.objects.using("platform").filter(id=request.auth["user_id"]).first()
         else:
-            with open_shop(request.user) as shop:
+            with active_shop_transaction(request.user) as shop:
                 user = User.objects.filter(tenant_id=shop.id, id=request.auth["user_id"]).first()
         if user is None:
             raise AuthenticationFailed("The account of this sign-in does not exist any more.")

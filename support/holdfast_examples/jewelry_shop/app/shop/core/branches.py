@@ -11,10 +11,10 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 from rest_framework.views import APIView
 
-from shop.api import created, page_of
+from shop.api import created, paginated_response
 from shop.core.models import Branch
 from shop.core.permissions import ShopMemberManagersWrite
-from shop.database.tenancy import Shop, open_shop, platform_transaction, rows_of
+from shop.database.tenancy import Shop, active_shop_transaction, platform_transaction, shop_rows
 from shop.sabotage import sabotaged
 
 
@@ -33,14 +33,14 @@ class Branches(APIView):
 
     def get(self, request: Request) -> Response:
         """List the shop's branches."""
-        with open_shop(request.user) as shop:
-            return page_of(request, rows_of(Branch, shop).order_by("created_at", "id"), Branch.as_dict)
+        with active_shop_transaction(request.user) as shop:
+            return paginated_response(request, shop_rows(Branch, shop).order_by("created_at", "id"), Branch.as_dict)
 
     def post(self, request: Request) -> Response:
         """Create a branch."""
         body = BranchBody(data=request.data)
         body.is_valid(raise_exception=True)
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             try:
                 branch = Branch.objects.create(tenant_id=shop.id, **body.validated_data)
             except IntegrityError as error:
@@ -53,14 +53,14 @@ class OneBranch(APIView):
 
     def get(self, request: Request, branch_id: UUID) -> Response:
         """Return one of the shop's branches, or 404."""
-        with open_shop(request.user) as shop:
-            branch = rows_of(Branch, shop).filter(id=branch_id).first()
+        with active_shop_transaction(request.user) as shop:
+            branch = shop_rows(Branch, shop).filter(id=branch_id).first()
         if branch is None:
             raise NotFound
         return Response(branch.as_dict())
 
 
-def find_reference(rows: QuerySet[Any], shop: Shop, row_id: UUID, body: dict[str, Any]) -> bool:
+def belongs_to_shop(rows: QuerySet[Any], shop: Shop, row_id: UUID, body: dict[str, Any]) -> bool:
     """Return whether the branch or category with this id belongs to the shop.
 
     The sabotage `foreign_refs` wrongly takes the tenant from the request's `body` instead.

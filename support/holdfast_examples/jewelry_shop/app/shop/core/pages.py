@@ -9,7 +9,7 @@ from rest_framework.exceptions import AuthenticationFailed
 
 from shop.core.accounts import sign_in
 from shop.core.models import Tenant
-from shop.core.stored_signins import remember_signin
+from shop.core.sessions import index_session
 from shop.database.tenancy import shop_transaction
 
 _FORM = """<!doctype html><html lang="en"><title>Sign in</title>
@@ -36,7 +36,7 @@ def login_page(request: HttpRequest) -> HttpResponse:
             request.session.cycle_key()
             tenant_id = str(user.tenant_id or "")
             request.session.update({"user_id": user.id, "username": user.username, "tenant_id": tenant_id})
-            remember_signin(tenant_id, request.session.session_key, settings.SESSION_COOKIE_AGE)
+            index_session(tenant_id, request.session.session_key, settings.SESSION_COOKIE_AGE)
             return HttpResponseRedirect("/dashboard/")
     return HttpResponse(format_html(_FORM, error=error, token=get_token(request)), status=401 if error else 200)
 

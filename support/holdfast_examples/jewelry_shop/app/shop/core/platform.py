@@ -14,12 +14,12 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 from rest_framework.views import APIView
 
-from shop.api import created, moment, page_of
+from shop.api import created, format_timestamp, paginated_response
 from shop.core.models import Branch, Tenant, User
 from shop.core.permissions import PlatformAdministrator
-from shop.core.stored_signins import forget_shop
+from shop.core.sessions import clear_shop_cache
 from shop.database.tenancy import platform_transaction
-from shop.errors import Refusal
+from shop.errors import RequestRejected
 from shop.logs import log_event
 from shop.sales.models import Terminal
 
@@ -83,7 +83,7 @@ class Shops(APIView):
         prefix = request.query_params.get("prefix", "")
         with platform_transaction():
             rows = Tenant.objects.using("platform").filter(slug__startswith=prefix).order_by("created_at", "id")
-            return page_of(request, rows, _shop_as_dict)
+            return paginated_response(request, rows, _shop_as_dict)
 
     def post(self, request: Request) -> Response:
         """Create a shop with its first users, branch and till, in one transaction."""
@@ -136,7 +136,7 @@ def _to_api_error(error: IntegrityError) -> Exception:
     """Return the API error for a duplicate slug or user name, and otherwise the original error."""
     constraint = error.__cause__.diag.constraint_name or ""
     if constraint == "tenants_slug_key":
-        return Refusal(409, {"error": "slug_taken"})
+        return RequestRejected(409, {"error": "slug_taken"})
     if "username" in constraint:
         return ValidationError({"username": ["This user name is taken."]})
     return error
@@ -147,11 +147,11 @@ class ShopStatus(APIView):
 
     permission_classes = (PlatformAdministrator,)
 
-    def post(self, _request: Request, tenant_id: UUID, word: str) -> Response:
-        """Suspend the shop if `word` is "suspend", and otherwise reactivate it. This applies from its next
+    def post(self, _request: Request, tenant_id: UUID, action: str) -> Response:
+        """Suspend the shop if `action` is "suspend", and otherwise reactivate it. This applies from its next
         request on.
         """
-        status = Tenant.SUSPENDED if word == "suspend" else Tenant.ACTIVE
+        status = Tenant.SUSPENDED if action == "suspend" else Tenant.ACTIVE
         with platform_transaction():
             changed = Tenant.objects.using("platform").filter(id=tenant_id).update(status=status)
         if not changed:
@@ -177,7 +177,7 @@ class OneShop(APIView):
                     cursor.execute(f"DELETE FROM {table} WHERE tenant_id = %s", [tenant_id])  # noqa: S608 - our names
                 cursor.execute("DELETE FROM tenants WHERE id = %s", [tenant_id])
         try:
-            forget_shop(str(tenant_id))
+            clear_shop_cache(str(tenant_id))
         except (ConnectionInterrupted, RedisError):
             # The rows are gone, and the cached values will expire.
             log_event("cache_state", "cached values of a removed shop were not cleared", logging.WARNING)
@@ -190,5 +190,5 @@ def _shop_as_dict(tenant: Tenant) -> dict[str, Any]:
         "slug": tenant.slug,
         "company_name": tenant.company_name,
         "status": tenant.status,
-        "created_at": moment(tenant.created_at),
+        "created_at": format_timestamp(tenant.created_at),
     }

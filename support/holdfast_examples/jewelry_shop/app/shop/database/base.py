@@ -8,8 +8,8 @@ from psycopg_pool import TooManyRequests
 from psycopg_pool.base import AttemptWithBackoff
 
 from shop.database.connection import DeadlineExceededError
-from shop.health.checker import database_is_away
-from shop.request import present_request
+from shop.health.checker import database_is_down
+from shop.request import current_request
 
 # After a failed connection attempt the pool backs off for 1, 2, 4 ... seconds, and it has no setting for this.
 # A planned switchover takes only two seconds, and requests should not wait much longer than that.
@@ -30,12 +30,12 @@ class DatabaseWrapper(PostgresWrapper):
         A request that is past its deadline would only get the connection closed. While the database is down, only one
         request may wait.
         """
-        state = present_request()
+        state = current_request()
         if state is not None and time.monotonic() >= state.deadline:
             raise DeadlineExceededError("no time left")
         if (
             state is not None
-            and database_is_away()
+            and database_is_down()
             and self.pool.get_stats()["requests_waiting"] >= _MAX_WAITERS_IN_OUTAGE
         ):
             # A backlog would hit the new primary while it is still slow, and compete with new requests. They would
@@ -53,7 +53,7 @@ class DatabaseWrapper(PostgresWrapper):
 
     def _commit(self) -> Any:
         """Commit, and record that COMMIT was sent. From then on, a failure's outcome is `unknown`, not `not_done`."""
-        state = present_request()
+        state = current_request()
         if self.connection is not None and state is not None:
             state.commit_sent = True
         return super()._commit()

@@ -7,7 +7,7 @@ import psycopg
 from psycopg import errors
 
 from shop.config import config
-from shop.request import present_request
+from shop.request import current_request
 from shop.sabotage import sabotaged
 
 _pinned_hosts: list[str] = []  # the first primary's address, for the sabotage pin_leader_address
@@ -84,7 +84,7 @@ class DeadlineConnection(psycopg.Connection[Any]):
         """Return how many seconds the next wait for the server may take."""
         if self.wait_limit_s is not None:
             return self.wait_limit_s
-        state = present_request()
+        state = current_request()
         if state is None:
             return config.db_deadline_s
         return state.deadline - time.monotonic()

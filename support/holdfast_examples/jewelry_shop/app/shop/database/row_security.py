@@ -5,7 +5,7 @@ from django.db import migrations
 _CURRENT_TENANT = "nullif(current_setting('app.current_tenant', true), '')::uuid"
 
 
-def protect(table: str, column: str = "tenant_id") -> migrations.RunSQL:
+def enable_row_security(table: str, column: str = "tenant_id") -> migrations.RunSQL:
     """Return a migration operation that restricts a table to the rows of the tenant in `app.current_tenant`.
 
     If that setting is missing, queries return no rows instead of failing.

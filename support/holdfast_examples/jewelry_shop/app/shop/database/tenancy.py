@@ -10,7 +10,7 @@ from django.db import connections, transaction
 from django.db.models import Model, QuerySet
 from rest_framework.exceptions import AuthenticationFailed
 
-from shop.errors import Refusal
+from shop.errors import RequestRejected
 from shop.sabotage import sabotaged
 
 
@@ -34,7 +34,7 @@ def shop_transaction(tenant_id: str | UUID) -> Iterator[Shop]:
 
 
 @contextmanager
-def open_shop(user: Any) -> Iterator[Shop]:
+def active_shop_transaction(user: Any) -> Iterator[Shop]:
     """Open a transaction for the shop that the user's token names. Reject the request if the shop is not active."""
     with shop_transaction(user.token["tenant_id"]) as shop:
         with connections["default"].cursor() as cursor:
@@ -43,7 +43,7 @@ def open_shop(user: Any) -> Iterator[Shop]:
         if row is None:
             raise AuthenticationFailed("The shop of this sign-in does not exist any more.")
         if row[0] != "ACTIVE" and not sabotaged("ignore_suspension"):
-            raise Refusal(403, {"error": "This shop cannot be used at present.", "tenant_status": row[0]})
+            raise RequestRejected(403, {"error": "This shop cannot be used at present.", "tenant_status": row[0]})
         try:
             yield shop
         finally:
@@ -58,7 +58,7 @@ def platform_transaction() -> Iterator[None]:
         yield
 
 
-def rows_of(model: type[Model], shop: Shop) -> QuerySet[Any]:
+def shop_rows(model: type[Model], shop: Shop) -> QuerySet[Any]:
     """Return a queryset of the shop's rows of a model. This filter is a second defence besides row-level security."""
     if sabotaged("no_tenant_filter"):
         return model.objects.using("platform").all()

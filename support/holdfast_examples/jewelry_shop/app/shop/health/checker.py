@@ -23,18 +23,18 @@ from shop.database.connection import DeadlineConnection
 from shop.health import workers
 from shop.logs import log_event
 
-EVERY_S = 1.0
+CHECK_INTERVAL_S = 1.0
 _OUTAGE_INTERVAL_S = 0.25  # while the database is down, to notice its recovery quickly
-OLD_AFTER_S = 3.0  # a result older than this counts as failed
-_CHECK_TIMEOUT_S = 2.0  # below OLD_AFTER_S, so that the real error is known before the result goes stale
+STALE_AFTER_S = 3.0  # a result older than this counts as failed
+_CHECK_TIMEOUT_S = 2.0  # below STALE_AFTER_S, so that the real error is known before the result goes stale
 
 
-class DatabaseLookError(Exception):
+class MissingTablesError(Exception):
     """The database responds, but its tables have not been created yet."""
 
 
 @dataclass
-class Look:
+class CheckResult:
     """The result of one health check. It is replaced and never modified, so readers need no lock."""
 
     ok: bool
@@ -45,7 +45,10 @@ class Look:
 
 _NOT_CHECKED_YET = "not looked at yet"
 _last_success_at = {"database": 0.0, "cache": 0.0}
-_latest_results = {"database": Look(False, 0.0, _NOT_CHECKED_YET), "cache": Look(False, 0.0, _NOT_CHECKED_YET)}
+_latest_results = {
+    "database": CheckResult(False, 0.0, _NOT_CHECKED_YET),
+    "cache": CheckResult(False, 0.0, _NOT_CHECKED_YET),
+}
 
 
 class _DatabaseChecker:
@@ -55,25 +58,25 @@ class _DatabaseChecker:
         self._connection: DeadlineConnection | None = None
         self._has_tables = False  # once the tables exist, they stay
 
-    def look(self) -> Look:
+    def check(self) -> CheckResult:
         """Check the database once. After a failure, close the connection, so that the next check reconnects."""
         try:
             return self._query_state()
-        except (psycopg.Error, OSError, DatabaseLookError) as error:
+        except (psycopg.Error, OSError, MissingTablesError) as error:
             if self._connection is not None:
                 self._connection.close()
             self._connection = None
-            return Look(False, time.monotonic(), _first_line(error))
+            return CheckResult(False, time.monotonic(), _first_line(error))
 
-    def _query_state(self) -> Look:
+    def _query_state(self) -> CheckResult:
         """Query whether the database is writable, connecting if necessary. Raise an error if it has no tables yet."""
         if self._connection is None or self._connection.closed:
             self._connection = self._connect()
         row = self._connection.execute("SELECT pg_is_in_recovery(), to_regclass('public.sales') IS NOT NULL").fetchone()
         self._has_tables = self._has_tables or row[1]
         if not self._has_tables:
-            raise DatabaseLookError("the tables are not there yet")
-        return Look(True, time.monotonic(), writable=not row[0])
+            raise MissingTablesError("the tables are not there yet")
+        return CheckResult(True, time.monotonic(), writable=not row[0])
 
     @staticmethod
     def _connect() -> DeadlineConnection:
@@ -104,18 +107,20 @@ class _CacheChecker:
             "retry": Retry(NoBackoff(), 0),
         }
         if config.redis_use_sentinel:
-            sentinel = Sentinel(config.watchers, sentinel_kwargs=timeouts, password=config.redis_password, **timeouts)
+            sentinel = Sentinel(
+                config.sentinel_addresses, sentinel_kwargs=timeouts, password=config.redis_password, **timeouts
+            )
             self._primary = sentinel.master_for(config.redis_master_name)
         else:
             self._primary = Redis(host=config.redis_first_host, password=config.redis_password, **timeouts)
 
-    def look(self) -> Look:
+    def check(self) -> CheckResult:
         """Ping the Redis primary, and return the result."""
         try:
             self._primary.ping()
         except (RedisError, OSError) as error:
-            return Look(False, time.monotonic(), _first_line(error))
-        return Look(True, time.monotonic())
+            return CheckResult(False, time.monotonic(), _first_line(error))
+        return CheckResult(True, time.monotonic())
 
 
 def start_checkers() -> None:
@@ -124,26 +129,26 @@ def start_checkers() -> None:
         threading.Thread(target=_check_forever, args=(name, checker), name=f"checker-{name}", daemon=True).start()
 
 
-def state_of(name: str) -> Look:
+def dependency_state(name: str) -> CheckResult:
     """Return the latest health check result for "database" or "cache". A stale result counts as a failure."""
     result = _latest_results[name]
     if not result.ok:
-        return Look(False, result.at, _with_time_since_success(result.reason, name))
+        return CheckResult(False, result.at, _with_time_since_success(result.reason, name))
     age = time.monotonic() - result.at
-    if age > OLD_AFTER_S:
-        return Look(False, result.at, f"last answer {age:.0f} s ago")
+    if age > STALE_AFTER_S:
+        return CheckResult(False, result.at, f"last answer {age:.0f} s ago")
     return result
 
 
-def database_is_away() -> bool:
+def database_is_down() -> bool:
     """Return whether the last database check failed. A check that is only overdue does not count."""
     result = _latest_results["database"]
     return not result.ok and result.reason != _NOT_CHECKED_YET
 
 
-def database_reason() -> str:
+def database_outage_reason() -> str:
     """Return why the database is unavailable, or an empty string if it is healthy."""
-    result = state_of("database")
+    result = dependency_state("database")
     return "" if result.ok else result.reason
 
 
@@ -152,7 +157,7 @@ def _check_forever(name: str, checker: _DatabaseChecker | _CacheChecker) -> None
     while True:
         started = time.monotonic()
         previous = _latest_results[name]
-        result = checker.look()
+        result = checker.check()
         _latest_results[name] = result
         if result.ok:
             _last_success_at[name] = result.at
@@ -164,8 +169,8 @@ def _check_forever(name: str, checker: _DatabaseChecker | _CacheChecker) -> None
         elif result.ok and not previous.ok:
             if previous.reason != _NOT_CHECKED_YET:
                 _drop_idle_cache_connections()
-            workers.connect()
-        interval = _OUTAGE_INTERVAL_S if name == "database" and not result.ok else EVERY_S
+            workers.connect_in_background()
+        interval = _OUTAGE_INTERVAL_S if name == "database" and not result.ok else CHECK_INTERVAL_S
         time.sleep(max(0.0, interval - (time.monotonic() - started)))
 
 
@@ -189,7 +194,7 @@ def _update_pool_metrics() -> None:
         metrics.POOL.labels("free").set(stats.get("pool_available", 0))
 
 
-def _describe_result(name: str, result: Look) -> str:
+def _describe_result(name: str, result: CheckResult) -> str:
     """Return the log message for a health check result of "database" or "cache"."""
     if not result.ok:
         return f"the {name} does not answer: {result.reason}"

@@ -8,8 +8,8 @@ from django.views.decorators.csrf import csrf_exempt
 from django.views.decorators.http import require_GET
 
 from shop.config import config
-from shop.health.checker import Look, state_of
-from shop.health.workers import answering
+from shop.health.checker import CheckResult, dependency_state
+from shop.health.workers import responding_workers
 from shop.sabotage import sabotaged
 
 
@@ -70,39 +70,39 @@ def detailed(_request: HttpRequest) -> JsonResponse:
     return JsonResponse(body, status=200 if healthy else 503)
 
 
-def _reported_state(name: str) -> Look:
+def _reported_state(name: str) -> CheckResult:
     """Return the latest check of "database" or "cache", or a fake success under the sabotage `health_always_ok`."""
     if sabotaged("health_always_ok"):
-        return Look(True, 0.0, writable=True)
-    return state_of(name)
+        return CheckResult(True, 0.0, writable=True)
+    return dependency_state(name)
 
 
-def _database_readiness_entry(result: Look) -> dict[str, Any]:
+def _database_readiness_entry(result: CheckResult) -> dict[str, Any]:
     """Build the database's entry in the readiness response, with whether it is writable and the check's age."""
     if not result.ok:
         return _readiness_entry(result)
     return {"status": "ok", "writable": result.writable, "age_ms": round((time.monotonic() - result.at) * 1000)}
 
 
-def _readiness_entry(result: Look) -> dict[str, Any]:
+def _readiness_entry(result: CheckResult) -> dict[str, Any]:
     """Build a dependency's entry in the readiness response: its status, and the reason if it is down."""
     return {"status": "ok"} if result.ok else {"status": "unavailable", "reason": result.reason}
 
 
-def _detailed_entry(result: Look, ok_message: str) -> dict[str, Any]:
+def _detailed_entry(result: CheckResult, ok_message: str) -> dict[str, Any]:
     """Build a dependency's entry in the /health/detailed/ response."""
     if result.ok:
         return {"status": "ok", "message": ok_message}
     return {"status": "unavailable", "message": result.reason}
 
 
-def _celery_entry(cache: Look) -> dict[str, Any]:
+def _celery_entry(cache: CheckResult) -> dict[str, Any]:
     """Ping the Celery workers, unless the cache is down, and build their entry in the /health/detailed/ response."""
     if sabotaged("health_always_ok"):
         return {"status": "ok", "message": "answers", "workers": []}
     if not cache.ok:
         return {"status": "unavailable", "message": "the queue cannot be reached without the cache", "workers": []}
-    workers = answering()
+    workers = responding_workers()
     if workers is None:
         return {"status": "unavailable", "message": "the queue does not answer", "workers": []}
     if not workers:

@@ -12,7 +12,7 @@ _PING_LIMIT_S = 2.5  # includes finding the Redis primary; the health page must 
 _ping_executor = ThreadPoolExecutor(max_workers=2, thread_name_prefix="ping")
 
 
-def answering() -> list[str] | None:
+def responding_workers() -> list[str] | None:
     """Return the pod names of the Celery workers that reply to a ping in time, or None if the broker is down."""
     replies: list[dict[str, Any]] = []
     try:
@@ -27,7 +27,7 @@ def answering() -> list[str] | None:
     return sorted(pod_names)
 
 
-def connect() -> None:
+def connect_in_background() -> None:
     """Connect to the broker with a background ping, so that the next health request need not find the Redis
     primary.
     """

@@ -6,7 +6,7 @@ from uuid import uuid4
 from django.db import models
 from django.db.models import F, Q
 
-from shop.api import money
+from shop.api import format_money
 from shop.core.models import Branch, Tenant
 
 
@@ -69,13 +69,13 @@ class Item(models.Model):
             "category": self.category_id,
             "karat": self.karat,
             "weight_grams": f"{self.weight_grams:.3f}",
-            "cost_price": money(self.cost_price),
-            "selling_price": money(self.selling_price),
+            "cost_price": format_money(self.cost_price),
+            "selling_price": format_money(self.selling_price),
             "quantity": self.quantity,
             "min_quantity": self.min_quantity,
             "branch": self.branch_id,
             "is_low_stock": self.quantity <= self.min_quantity,
-            "total_value": money(self.cost_price * self.quantity),
+            "total_value": format_money(self.cost_price * self.quantity),
         }
 
 

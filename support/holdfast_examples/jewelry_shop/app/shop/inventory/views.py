@@ -16,11 +16,11 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 from rest_framework.views import APIView
 
-from shop.api import created, money, page_of
-from shop.core.branches import find_reference
+from shop.api import created, format_money, paginated_response
+from shop.core.branches import belongs_to_shop
 from shop.core.models import Branch
-from shop.database.tenancy import Shop, open_shop, rows_of
-from shop.errors import refused
+from shop.database.tenancy import Shop, active_shop_transaction, shop_rows
+from shop.errors import invalid_request
 from shop.inventory.models import Category, Item, StockAdjustment
 
 _LONGEST_EXPORT_S = 12  # ingresses often time out after 15 s
@@ -68,9 +68,9 @@ class Categories(APIView):
 
     def get(self, request: Request) -> Response:
         """List the shop's categories."""
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             rows = Category.objects.filter(tenant_id=shop.id).order_by("name", "id")
-            return page_of(request, rows, Category.as_dict)
+            return paginated_response(request, rows, Category.as_dict)
 
 
 class NewCategory(APIView):
@@ -81,9 +81,9 @@ class NewCategory(APIView):
         body = CategoryBody(data=request.data)
         body.is_valid(raise_exception=True)
         data = body.validated_data
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             parent = data["parent"]
-            if parent is not None and not find_reference(Category.objects.all(), shop, parent, request.data):
+            if parent is not None and not belongs_to_shop(Category.objects.all(), shop, parent, request.data):
                 raise ValidationError({"parent": ["There is no such category."]})
             try:
                 category = Category.objects.create(tenant_id=shop.id, name=data["name"], parent_id=parent)
@@ -97,9 +97,9 @@ class Items(APIView):
 
     def get(self, request: Request) -> Response:
         """List the shop's items, optionally only those whose name or SKU contains each word of `search`."""
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             rows = matching_items(shop, request.query_params.get("search", ""))
-            return page_of(request, rows, Item.as_dict)
+            return paginated_response(request, rows, Item.as_dict)
 
 
 class NewItem(APIView):
@@ -111,12 +111,12 @@ class NewItem(APIView):
         body.is_valid(raise_exception=True)
         data = dict(body.validated_data)
         category, branch = data.pop("category"), data.pop("branch")
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             for name, rows, row_id in (
                 ("category", Category.objects.all(), category),
                 ("branch", Branch.objects.all(), branch),
             ):
-                if not find_reference(rows, shop, row_id, request.data):
+                if not belongs_to_shop(rows, shop, row_id, request.data):
                     raise ValidationError({name: [f"There is no such {name}."]})
             try:
                 item = Item.objects.create(tenant_id=shop.id, category_id=category, branch_id=branch, **data)
@@ -137,8 +137,8 @@ class OneItem(APIView):
 
     def get(self, request: Request, item_id: UUID) -> Response:
         """Return one of the shop's items, or 404."""
-        with open_shop(request.user) as shop:
-            item = rows_of(Item, shop).filter(id=item_id).first()
+        with active_shop_transaction(request.user) as shop:
+            item = shop_rows(Item, shop).filter(id=item_id).first()
         if item is None:
             raise NotFound
         return Response(item.as_dict())
@@ -153,14 +153,14 @@ class AdjustStock(APIView):
         body.is_valid(raise_exception=True)
         kind, quantity = body.validated_data["adjustment_type"], body.validated_data["quantity"]
         if quantity == 0 and kind != StockAdjustment.SET:
-            raise refused("A change by nothing is not a change.")
-        with open_shop(request.user) as shop:
+            raise invalid_request("A change by nothing is not a change.")
+        with active_shop_transaction(request.user) as shop:
             item = Item.objects.select_for_update().filter(tenant_id=shop.id, id=item_id).first()
             if item is None:
                 raise NotFound
             delta = {"ADD": quantity, "DEDUCT": -quantity, "SET": quantity - item.quantity}[kind]
             if item.quantity + delta < 0:
-                raise refused(f"Only {item.quantity} of {item.sku} are in stock, {quantity} cannot be taken.")
+                raise invalid_request(f"Only {item.quantity} of {item.sku} are in stock, {quantity} cannot be taken.")
             item.quantity += delta
             item.save(update_fields=["quantity"])
             StockAdjustment.objects.create(
@@ -187,9 +187,9 @@ class Export(APIView):
             raise ValidationError({"pace_s": ["A number of seconds is needed."]}) from None
         if not 0 <= pace_s <= _LONGEST_EXPORT_S:
             raise ValidationError({"pace_s": [f"From 0 to {_LONGEST_EXPORT_S} seconds."]})
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             rows = [
-                (item.sku, item.name, item.karat, item.weight_grams, money(item.selling_price), item.quantity)
+                (item.sku, item.name, item.karat, item.weight_grams, format_money(item.selling_price), item.quantity)
                 for item in Item.objects.filter(tenant_id=shop.id).order_by("sku")
             ]
         return StreamingHttpResponse(_paced_csv(rows, pace_s), content_type="text/csv; charset=utf-8")
@@ -197,7 +197,7 @@ class Export(APIView):
 
 def matching_items(shop: Shop, query: str) -> QuerySet[Item]:
     """Return the shop's active items whose name or SKU contains each word of the query, ordered by SKU."""
-    rows = rows_of(Item, shop).filter(is_active=True)
+    rows = shop_rows(Item, shop).filter(is_active=True)
     for word in query.split():
         rows = rows.filter(Q(name__icontains=word) | Q(sku__icontains=word))
     return rows.order_by("sku", "id")

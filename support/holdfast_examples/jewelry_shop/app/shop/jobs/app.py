@@ -11,18 +11,18 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from shop.config import config
-from shop.jobs import lost_queue, tick
+from shop.jobs import kombu_patches, tick
 from shop.jobs.schedule import AlignedSchedule
 from shop.logs import configure_logging, log_start
 
 if config.shop_service != "celery-beat":  # the scheduler only sends task names, and Django would double its memory
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "shop.settings")
 
-GOLD_SECOND = 2  # into each period; at its very start, two clocks could disagree about the period
+GOLD_OFFSET_S = 2  # into each period; at its very start, two clocks could disagree about the period
 _GOLD_EXPIRES_S = 7  # before the next one is due
 
 app = Celery("shop")
-lost_queue.install()
+kombu_patches.install()
 
 
 def _broker_url() -> str:
@@ -30,14 +30,14 @@ def _broker_url() -> str:
     password = quote(config.redis_password, safe="")
     if not config.redis_use_sentinel:
         return f"redis://:{password}@{config.redis_first_host}/0"
-    return ";".join(f"sentinel://:{password}@{host}:{port}/0" for host, port in config.watchers)
+    return ";".join(f"sentinel://:{password}@{host}:{port}/0" for host, port in config.sentinel_addresses)
 
 
 app.conf.update(
     broker_url=_broker_url(),
     broker_connection_retry_on_startup=True,
     broker_connection_max_retries=None,  # the liveness probe restarts a worker that waits too long
-    worker_consumer="shop.jobs.consumer:SteadyConsumer",
+    worker_consumer="shop.jobs.consumer:FixedRetryConsumer",
     # A Redis primary without replicas rejects writes. That is temporary, so the worker retries instead of exiting.
     broker_channel_error_retry=True,
     broker_transport_options={
@@ -61,7 +61,7 @@ app.conf.update(
     worker_hijack_root_logger=False,
     imports=["shop.jobs.tasks"] if config.shop_service == "celery-worker" else [],
     timezone="UTC",
-    beat_scheduler="shop.jobs.tick:TickingScheduler",
+    beat_scheduler="shop.jobs.tick:HeartbeatScheduler",
     beat_max_loop_interval=1,
     beat_schedule={
         # These messages expire, because after a broker outage one run does the work of all missed ones.
@@ -77,12 +77,12 @@ app.conf.update(
         },
         "gold": {
             "task": "shop.gold",
-            "schedule": AlignedSchedule(config.gold_period_s, GOLD_SECOND),
+            "schedule": AlignedSchedule(config.gold_period_s, GOLD_OFFSET_S),
             "options": {"expires": _GOLD_EXPIRES_S},
         },
     },
 )
-app.steps["worker"].add(tick.WorkerTick)
+app.steps["worker"].add(tick.WorkerHeartbeat)
 
 
 @setup_logging.connect
@@ -99,7 +99,7 @@ def _initialize_worker(**_kwargs: Any) -> None:
     import django
     from celery.apps import worker as worker_program
 
-    tick.forget_stop()
+    tick.clear_shutdown_flag()
     django.setup()
     # Celery prints its shutdown notice to stdout as plain text, but every log line must be JSON.
     worker_program.safe_say = lambda *_args: None
@@ -108,4 +108,4 @@ def _initialize_worker(**_kwargs: Any) -> None:
 @worker_shutting_down.connect
 def _on_worker_shutdown(**_kwargs: Any) -> None:
     """Tell running jobs to stop after their current step."""
-    tick.announce_stop()
+    tick.set_shutdown_flag()

@@ -8,7 +8,7 @@ from celery.worker.consumer import Consumer
 _RETRY_INTERVAL_S = 1  # after all Sentinels have been tried
 
 
-class SteadyConsumer(Consumer):
+class FixedRetryConsumer(Consumer):
     """A Celery consumer that reconnects without backoff.
 
     Celery's own pauses grow by 2 s each time, so after an outage of 31 s it would reconnect at 42 s. The heartbeat

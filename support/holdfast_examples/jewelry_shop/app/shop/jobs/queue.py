@@ -30,7 +30,7 @@ def send_valuation_now(job_id: UUID, tenant_id: UUID, request_id: str) -> None:
     app.send_task("shop.valuation", args=[str(job_id), str(tenant_id), request_id], retry=False)
 
 
-def waiting() -> int:
+def queue_length() -> int:
     """Return the number of messages that no worker has taken yet. Broker errors propagate."""
     with app.pool.acquire(block=True) as connection:
         return int(connection.default_channel.client.llen(app.conf.task_default_queue))

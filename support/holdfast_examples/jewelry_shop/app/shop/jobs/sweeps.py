@@ -9,7 +9,7 @@ from django.db.models.functions import Coalesce
 from shop.config import config
 from shop.database.tenancy import platform_transaction
 from shop.jobs.models import Job
-from shop.jobs.queue import send_valuation_now, waiting
+from shop.jobs.queue import queue_length, send_valuation_now
 from shop.logs import log_event
 
 _BATCH_SIZE = 200  # keeps each transaction short
@@ -59,7 +59,7 @@ def resend_jobs() -> int:
     The broker itself redelivers jobs that have started. Do nothing while the queue is long, because another message for
     each job every few seconds would keep it from draining.
     """
-    if waiting() > _LONG_QUEUE:
+    if queue_length() > _LONG_QUEUE:
         return 0
     now = datetime.now(UTC)
     due = Coalesce("sent_at", "created_at")

@@ -12,7 +12,7 @@ from redis.exceptions import RedisError
 
 from shop.jobs import sweeps
 from shop.jobs.app import app
-from shop.jobs.valuation import GiveBackError, run_valuation
+from shop.jobs.valuation import RequeueError, run_valuation
 from shop.logs import log_event
 
 
@@ -21,7 +21,7 @@ def valuation(job_id: str, tenant_id: str, request_id: str) -> None:
     """Run or resume a stock valuation job, and requeue it if it cannot be finished now."""
     try:
         run_valuation(job_id, tenant_id, request_id)
-    except GiveBackError as error:
+    except RequeueError as error:
         raise Reject(str(error), requeue=True) from error
 
 

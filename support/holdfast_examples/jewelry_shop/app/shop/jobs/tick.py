@@ -12,22 +12,22 @@ _INTERVAL_S = 5
 _INITIAL_DELAY_S = 0.2  # soon, because the startup probe waits for it
 
 
-def announce_stop() -> None:
+def set_shutdown_flag() -> None:
     """Create the flag file that tells this worker's child processes not to start another job step."""
     _SHUTDOWN_FLAG.touch()
 
 
-def forget_stop() -> None:
+def clear_shutdown_flag() -> None:
     """Remove the shutdown flag file, which survives a restart of the container."""
     _SHUTDOWN_FLAG.unlink(missing_ok=True)
 
 
-def stopping() -> bool:
+def is_shutting_down() -> bool:
     """Return whether this worker is shutting down."""
     return _SHUTDOWN_FLAG.exists()
 
 
-class WorkerTick(bootsteps.StartStopStep):
+class WorkerHeartbeat(bootsteps.StartStopStep):
     """Writes the heartbeat from the worker's event loop, so it stops if the loop hangs or the broker is lost."""
 
     requires = ("celery.worker.components:Timer",)
@@ -38,7 +38,7 @@ class WorkerTick(bootsteps.StartStopStep):
         parent.timer.call_repeatedly(_INTERVAL_S, _HEARTBEAT_FILE.touch)
 
 
-class TickingScheduler(Scheduler):
+class HeartbeatScheduler(Scheduler):
     """Celery's in-memory scheduler with a heartbeat. It needs no stored state, because missed runs are skipped."""
 
     def tick(self, *args: Any, **kwargs: Any) -> float:

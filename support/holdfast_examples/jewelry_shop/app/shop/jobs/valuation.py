@@ -27,19 +27,19 @@ _RETRY_INTERVAL_S = 1
 T = TypeVar("T")
 
 
-class GiveBackError(Exception):
+class RequeueError(Exception):
     """The job cannot be finished now, so its message must be requeued."""
 
 
 def run_valuation(job_id: str, tenant_id: str, request_id: str) -> None:
-    """Run the remaining steps of a stock valuation job. Raise GiveBackError if it has to be resumed later."""
+    """Run the remaining steps of a stock valuation job. Raise RequeueError if it has to be resumed later."""
     job = _with_database_retries(lambda: _claim_job(job_id, tenant_id, request_id))
     if job is None:
         return
     step = _first_pending_step(job)
     while step < job.params["steps"]:
-        if tick.stopping():
-            raise GiveBackError("the worker is asked to end")
+        if tick.is_shutting_down():
+            raise RequeueError("the worker is asked to end")
         _with_database_retries(lambda number=step: _value_item(job, number))
         step += 1
         time.sleep(job.params["pace_ms"] / 1000)
@@ -101,7 +101,7 @@ def _finish_job(job: Job, request_id: str) -> None:
 def _with_database_retries(work: Callable[[], T]) -> T:
     """Call `work`, and retry while the database is unavailable or read-only.
 
-    Raise GiveBackError after a minute, or if the worker is shutting down.
+    Raise RequeueError after a minute, or if the worker is shutting down.
     """
     deadline = time.monotonic() + _RETRY_FOR_S
     while True:
@@ -113,8 +113,8 @@ def _with_database_retries(work: Callable[[], T]) -> T:
             if not isinstance(error.__cause__, psycopg.errors.ReadOnlySqlTransaction):
                 raise
             problem = error
-        if time.monotonic() > deadline or tick.stopping():
-            raise GiveBackError("no database") from problem
+        if time.monotonic() > deadline or tick.is_shutting_down():
+            raise RequeueError("no database") from problem
         time.sleep(_RETRY_INTERVAL_S)
 
 

@@ -11,12 +11,12 @@ from rest_framework.response import Response
 from rest_framework.views import APIView
 
 from shop import metrics
-from shop.api import moment, money
-from shop.database.tenancy import open_shop
+from shop.api import format_money, format_timestamp
+from shop.database.tenancy import active_shop_transaction
 from shop.inventory.models import Item
 from shop.jobs.models import Job
 from shop.jobs.queue import send_valuation
-from shop.request import present_request
+from shop.request import current_request
 
 
 class ValuationBody(serializers.Serializer):
@@ -32,15 +32,15 @@ class Valuations(APIView):
         """Store a stock valuation job, try to queue it, and return 202 even if the broker is down."""
         body = ValuationBody(data=request.data)
         body.is_valid(raise_exception=True)
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             # The number of steps is fixed now: goods that come later belong to the next valuation.
             steps = Item.objects.filter(tenant_id=shop.id).count()
             job = Job.objects.create(
                 tenant_id=shop.id, params={"pace_ms": body.validated_data["pace_ms"], "steps": steps}
             )
-        state = present_request()
+        state = current_request()
         if send_valuation(job.id, shop.id, state.request_id if state else ""):
-            with open_shop(request.user) as shop:
+            with active_shop_transaction(request.user) as shop:
                 Job.objects.filter(tenant_id=shop.id, id=job.id).update(sent_at=datetime.now(UTC))
         metrics.JOBS.labels(Job.QUEUED).inc()
         return Response({"id": job.id, "status": Job.QUEUED}, status=202)
@@ -51,7 +51,7 @@ class OneJob(APIView):
 
     def get(self, request: Request, job_id: UUID) -> Response:
         """Return the status and progress of one of the shop's jobs, or 404."""
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             job = Job.objects.filter(tenant_id=shop.id, id=job_id).first()
             if job is None:
                 raise NotFound
@@ -67,8 +67,8 @@ def _job_as_dict(job: Job, steps_done: int) -> dict[str, Any]:
         "deliveries": job.deliveries,
         "steps_done": steps_done,
         "steps_total": job.params["steps"],
-        "total": money(job.total) if job.total is not None else None,
-        "created_at": moment(job.created_at),
-        "started_at": moment(job.started_at),
-        "finished_at": moment(job.finished_at),
+        "total": format_money(job.total) if job.total is not None else None,
+        "created_at": format_timestamp(job.created_at),
+        "started_at": format_timestamp(job.started_at),
+        "finished_at": format_timestamp(job.finished_at),
     }

@@ -40,12 +40,14 @@ class Totals:
         return self.subtotal - self.discount + self.tax
 
 
-def to_cent(amount: Decimal) -> Decimal:
+def round_to_cent(amount: Decimal) -> Decimal:
     """Round an amount half up to the cent."""
     return amount.quantize(_CENT, ROUND_HALF_UP)
 
 
-def add_up(lines: Sequence[Line], discount_type: str | None, discount_value: Decimal, tax_rate: Decimal) -> Totals:
+def compute_totals(
+    lines: Sequence[Line], discount_type: str | None, discount_value: Decimal, tax_rate: Decimal
+) -> Totals:
     """Compute a sale's totals, with `tax_rate` in percent. Raise DiscountError if a discount is too large."""
     if any(line.subtotal < 0 for line in lines):
         raise DiscountError("The discount of a line is above its price.")
@@ -53,7 +55,7 @@ def add_up(lines: Sequence[Line], discount_type: str | None, discount_value: Dec
     discount = _discount_amount(subtotal, discount_type, discount_value)
     if discount > subtotal:
         raise DiscountError("The discount is above the subtotal.")
-    return Totals(subtotal, discount, to_cent((subtotal - discount) * tax_rate / _HUNDRED))
+    return Totals(subtotal, discount, round_to_cent((subtotal - discount) * tax_rate / _HUNDRED))
 
 
 def tax_before_discount(totals: Totals, tax_rate: Decimal) -> Totals:
@@ -65,7 +67,7 @@ def tax_before_discount(totals: Totals, tax_rate: Decimal) -> Totals:
 def _discount_amount(subtotal: Decimal, discount_type: str | None, value: Decimal) -> Decimal:
     """Return the amount of a PERCENTAGE or FIXED discount on the subtotal, or zero if there is none."""
     if discount_type == "PERCENTAGE":
-        return to_cent(subtotal * value / _HUNDRED)
+        return round_to_cent(subtotal * value / _HUNDRED)
     if discount_type == "FIXED":
-        return to_cent(value)
+        return round_to_cent(value)
     return Decimal("0.00")

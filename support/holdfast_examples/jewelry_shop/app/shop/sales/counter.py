@@ -16,10 +16,10 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 from rest_framework.views import APIView
 
-from shop.api import moment, money
+from shop.api import format_money, format_timestamp
 from shop.config import config
-from shop.database.tenancy import Shop, open_shop
-from shop.health.checker import state_of
+from shop.database.tenancy import Shop, active_shop_transaction
+from shop.health.checker import dependency_state
 from shop.inventory.views import matching_items
 from shop.jobs.models import GoldPrice
 from shop.sabotage import sabotaged
@@ -43,7 +43,7 @@ class ProductSearch(APIView):
     def get(self, request: Request) -> Response:
         """Search the shop's items for the words in `q`, using a recent cached result if there is one."""
         query = request.query_params.get("q", "").strip().lower()
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             key = _search_key(shop, query)
             cached = _read_cached_results(key)
             if cached is not None:
@@ -61,7 +61,7 @@ class Draft(APIView):
         """Save a basket in Redis with a TTL, and return the number of replicas that have confirmed it."""
         body = DraftBody(data=request.data)
         body.is_valid(raise_exception=True)
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             key = _draft_key(shop, name)
         text = json.dumps(body.validated_data["content"], ensure_ascii=False)
         # WAIT only covers writes on its own connection, and a pipeline keeps both commands on one.
@@ -72,7 +72,7 @@ class Draft(APIView):
 
     def get(self, request: Request, name: str) -> Response:
         """Return a saved basket and its remaining TTL, or 404."""
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             key = _draft_key(shop, name)
         redis = get_redis_connection("default")
         text, ttl_s = redis.get(key), redis.ttl(key)
@@ -90,7 +90,7 @@ class DayReport(APIView):
             day = date.fromisoformat(request.query_params.get("date") or datetime.now(UTC).date().isoformat())
         except ValueError:
             raise ValidationError({"date": ["A date such as 2026-03-02 is needed."]}) from None
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             total = DayTotal.objects.filter(tenant_id=shop.id, day=day).first()
             receipts = Receipt.objects.filter(tenant_id=shop.id, sale__created_at__date=day).count()
         return Response(
@@ -98,7 +98,7 @@ class DayReport(APIView):
                 "date": day.isoformat(),
                 "sales": total.sales if total else 0,
                 "receipts": receipts,
-                "total": money(total.total) if total else "0.00",
+                "total": format_money(total.total) if total else "0.00",
             }
         )
 
@@ -108,13 +108,17 @@ class Gold(APIView):
 
     def get(self, request: Request) -> Response:
         """Return the latest gold price and its age, or 404 if there is none yet."""
-        with open_shop(request.user):
+        with active_shop_transaction(request.user):
             latest = GoldPrice.objects.order_by("-period_start").first()
         if latest is None:
             raise NotFound
         age = (datetime.now(UTC) - latest.period_start).total_seconds()
         return Response(
-            {"price": money(latest.price), "period_start": moment(latest.period_start), "age_s": round(age, 1)}
+            {
+                "price": format_money(latest.price),
+                "period_start": format_timestamp(latest.period_start),
+                "age_s": round(age, 1),
+            }
         )
 
 
@@ -131,7 +135,7 @@ def _draft_key(shop: Shop, name: str) -> str:
 
 def _read_cached_results(key: str) -> list[dict[str, Any]] | None:
     """Return cached search results, or None on a miss, or if the cache is disabled or down."""
-    if not config.search_cache_s or not state_of("cache").ok:
+    if not config.search_cache_s or not dependency_state("cache").ok:
         return None
     try:
         text = cache.get(key)
@@ -142,7 +146,7 @@ def _read_cached_results(key: str) -> list[dict[str, Any]] | None:
 
 def _cache_results(key: str, results: list[dict[str, Any]]) -> None:
     """Store search results in the cache, unless it is disabled or down."""
-    if not config.search_cache_s or not state_of("cache").ok:
+    if not config.search_cache_s or not dependency_state("cache").ok:
         return
     try:
         cache.set(key, json.dumps(results, cls=DjangoJSONEncoder), config.search_cache_s)

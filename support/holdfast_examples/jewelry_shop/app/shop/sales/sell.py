@@ -12,11 +12,11 @@ from uuid import UUID, uuid4
 
 from django.db import connection
 
-from shop.database.tenancy import Shop, open_shop
-from shop.errors import Refusal, refused
+from shop.database.tenancy import Shop, active_shop_transaction
+from shop.errors import RequestRejected, invalid_request
 from shop.inventory.models import Item, StockAdjustment
 from shop.sabotage import sabotaged
-from shop.sales.arithmetic import DiscountError, Line, Totals, add_up, tax_before_discount
+from shop.sales.arithmetic import DiscountError, Line, Totals, compute_totals, tax_before_discount
 from shop.sales.models import Sale, SaleCounter, SaleItem, Terminal
 
 _LATE_COMMIT_S = 0.3  # of the sabotage ack_before_commit
@@ -31,19 +31,19 @@ ON CONFLICT (tenant_id, day) DO UPDATE SET last = sale_counters.last + 1 RETURNI
 
 
 @dataclass(frozen=True)
-class Confirmed:
+class ConfirmedSale:
     """A stored sale and the database member and timeline that stored it."""
 
     sale: Sale
     lines: list[SaleItem]
-    by: str
+    confirmed_by: str
 
 
-def next_number(tenant_id: str) -> tuple[str, datetime]:
+def next_sale_number(tenant_id: str) -> tuple[str, datetime]:
     """Allocate the shop's next sale number, and return it with the time of the sale.
 
     Call this before the sale's transaction, or all tills would wait for each other's commits. A rejected sale leaves a
-    gap in the numbers. A deleted shop gets an empty number, and `open_shop` then rejects the request.
+    gap in the numbers. A deleted shop gets an empty number, and `active_shop_transaction` then rejects the request.
     """
     now = datetime.now(UTC)
     with connection.cursor() as cursor:
@@ -54,14 +54,14 @@ def next_number(tenant_id: str) -> tuple[str, datetime]:
     return number, now
 
 
-def sell(shop: Shop, user_id: int, order: dict[str, Any], number: tuple[str, datetime]) -> Confirmed:
-    """Store a sale and deduct its stock in the caller's transaction. `number` is the result of `next_number`.
+def sell(shop: Shop, user_id: int, order: dict[str, Any], number: tuple[str, datetime]) -> ConfirmedSale:
+    """Store a sale and deduct its stock in the caller's transaction. `number` is the result of `next_sale_number`.
 
-    Raise Refusal (400), and store nothing, if the order is invalid or exceeds the stock.
+    Raise RequestRejected (400), and store nothing, if the order is invalid or exceeds the stock.
     """
     till = _get_active_till(shop, order["terminal_id"])
     items = _load_items(shop, order["items"], lock=True)
-    totals, priced_lines = price(order, items)
+    totals, priced_lines = price_order(order, items)
     if not sabotaged("two_commits"):
         _check_stock(order["items"], items)
     sale = _build_sale(shop, till, user_id, order["payment_method"], totals)
@@ -75,16 +75,16 @@ def sell(shop: Shop, user_id: int, order: dict[str, Any], number: tuple[str, dat
     _deduct_stock(shop, user_id, items, lines)
     if sabotaged("keep_blocked_connections"):  # one commit that hangs then blocks every sale of the shop
         list(SaleCounter.objects.filter(tenant_id=shop.id).select_for_update())
-    return Confirmed(sale, lines, _member_and_timeline())
+    return ConfirmedSale(sale, lines, _member_and_timeline())
 
 
 def preview(shop: Shop, order: dict[str, Any]) -> Totals:
     """Compute the totals of an order, without storing it or checking the stock."""
-    return price(order, _load_items(shop, order["items"], lock=False))[0]
+    return price_order(order, _load_items(shop, order["items"], lock=False))[0]
 
 
-def price(order: dict[str, Any], items: dict[UUID, Item]) -> tuple[Totals, list[Line]]:
-    """Return an order's totals and priced lines. Raise Refusal for an invalid discount or split payment."""
+def price_order(order: dict[str, Any], items: dict[UUID, Item]) -> tuple[Totals, list[Line]]:
+    """Return an order's totals and priced lines. Raise RequestRejected for an invalid discount or split payment."""
     lines = []
     for order_line in order["items"]:
         unit_price = order_line.get("unit_price")
@@ -92,22 +92,22 @@ def price(order: dict[str, Any], items: dict[UUID, Item]) -> tuple[Totals, list[
             unit_price = items[order_line["inventory_item_id"]].selling_price
         lines.append(Line(order_line["quantity"], unit_price, order_line.get("discount") or Decimal("0.00")))
     try:
-        totals = add_up(lines, order["discount_type"], order["discount_value"], order["tax_rate"])
+        totals = compute_totals(lines, order["discount_type"], order["discount_value"], order["tax_rate"])
     except DiscountError as error:
-        raise refused(str(error)) from error
+        raise invalid_request(str(error)) from error
     if sabotaged("tax_before_discount"):
         totals = tax_before_discount(totals, order["tax_rate"])
     if order["payment_method"] == "SPLIT":
         paid = sum((part["amount"] for part in order["split_payments"]), Decimal("0.00"))
         if paid != totals.total:
-            raise refused(f"The split payments add up to {paid:.2f}, the total is {totals.total:.2f}.")
+            raise invalid_request(f"The split payments add up to {paid:.2f}, the total is {totals.total:.2f}.")
     return totals, lines
 
 
-def lower_stock_early(user: Any, order: dict[str, Any]) -> None:
+def deduct_stock_early(user: Any, order: dict[str, Any]) -> None:
     """Deduct each line's stock in its own transaction, before later lines are checked (sabotage `two_commits`)."""
     for order_line in order["items"]:
-        with open_shop(user) as shop:
+        with active_shop_transaction(user) as shop:
             items = _load_items(shop, [order_line], lock=True)
             _check_stock([order_line], items)
             item = items[order_line["inventory_item_id"]]
@@ -115,14 +115,14 @@ def lower_stock_early(user: Any, order: dict[str, Any]) -> None:
             item.save(update_fields=["quantity"])
 
 
-def confirm_then_commit(user: Any, work: Callable[[Shop], Confirmed]) -> Confirmed:
+def confirm_then_commit(user: Any, work: Callable[[Shop], ConfirmedSale]) -> ConfirmedSale:
     """Run `work` in a thread's transaction, and return its result before the commit (sabotage `ack_before_commit`)."""
-    results: SimpleQueue[Confirmed | BaseException] = SimpleQueue()
+    results: SimpleQueue[ConfirmedSale | BaseException] = SimpleQueue()
     connection.close()  # the thread takes its own
 
     def run_and_commit_late() -> None:
         try:
-            with open_shop(user) as shop:
+            with active_shop_transaction(user) as shop:
                 results.put(work(shop))
                 time.sleep(_LATE_COMMIT_S)
         except BaseException as error:
@@ -135,17 +135,17 @@ def confirm_then_commit(user: Any, work: Callable[[Shop], Confirmed]) -> Confirm
     return result
 
 
-def confirm_unstored(shop: Shop, user_id: int, order: dict[str, Any]) -> Confirmed:
+def confirm_unstored(shop: Shop, user_id: int, order: dict[str, Any]) -> ConfirmedSale:
     """Return a confirmation for a sale that a full disk kept from being stored (sabotage `ignore_full_disk`)."""
     items = _load_items(shop, order["items"], lock=False)
-    totals, priced_lines = price(order, items)
+    totals, priced_lines = price_order(order, items)
     sale = _build_sale(shop, _get_active_till(shop, order["terminal_id"]), user_id, order["payment_method"], totals)
     sale.sale_number = f"SALE-{sale.created_at:%Y%m%d-%H%M%S}"
     lines = [
         _build_sale_line(shop, sale, order_line, priced_line)
         for order_line, priced_line in zip(order["items"], priced_lines, strict=True)
     ]
-    return Confirmed(sale, lines, _member_and_timeline())
+    return ConfirmedSale(sale, lines, _member_and_timeline())
 
 
 def _build_sale(shop: Shop, till: Terminal, user_id: int, payment_method: str, totals: Totals) -> Sale:
@@ -164,15 +164,15 @@ def _build_sale(shop: Shop, till: Terminal, user_id: int, payment_method: str, t
 
 
 def _get_active_till(shop: Shop, terminal_id: UUID) -> Terminal:
-    """Return the shop's active till with this id, or raise Refusal (400)."""
+    """Return the shop's active till with this id, or raise RequestRejected (400)."""
     till = Terminal.objects.filter(tenant_id=shop.id, id=terminal_id, is_active=True).first()
     if till is None:
-        raise refused("There is no such till.")
+        raise invalid_request("There is no such till.")
     return till
 
 
 def _load_items(shop: Shop, order_lines: list[dict[str, Any]], *, lock: bool) -> dict[UUID, Item]:
-    """Return the items of an order by id, locking their rows if `lock` is set. Raise Refusal for an unknown item."""
+    """Return the items of an order by id, locking their rows if `lock` is set. Reject an unknown item with a 400."""
     item_ids = {line["inventory_item_id"] for line in order_lines}
     rows = Item.objects.filter(tenant_id=shop.id, id__in=item_ids, is_active=True).order_by("id")
     if lock and not sabotaged("no_stock_lock"):
@@ -181,18 +181,18 @@ def _load_items(shop: Shop, order_lines: list[dict[str, Any]], *, lock: bool) ->
     items = {item.id: item for item in rows}
     missing = item_ids - items.keys()
     if missing:
-        raise refused(f"There is no item {min(missing)}.")
+        raise invalid_request(f"There is no item {min(missing)}.")
     if lock and sabotaged("no_stock_lock"):
         time.sleep(_LOCKLESS_PAUSE_S)
     return items
 
 
 def _check_stock(order_lines: list[dict[str, Any]], items: dict[UUID, Item]) -> None:
-    """Raise Refusal (400) if a line of the order needs more units than are in stock."""
+    """Raise RequestRejected (400) if a line of the order needs more units than are in stock."""
     for line in order_lines:
         item, requested = items[line["inventory_item_id"]], line["quantity"]
         if item.quantity < requested:
-            raise Refusal(
+            raise RequestRejected(
                 400,
                 {
                     "detail": f"Only {item.quantity} of {item.sku} are in stock, {requested} were asked for.",

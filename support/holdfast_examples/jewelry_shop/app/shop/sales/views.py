@@ -14,21 +14,21 @@ from rest_framework.response import Response
 from rest_framework.views import APIView
 
 from shop import metrics
-from shop.api import created, moment, money, page_of
-from shop.core.branches import find_reference
+from shop.api import created, format_money, format_timestamp, paginated_response
+from shop.core.branches import belongs_to_shop
 from shop.core.models import Branch
 from shop.core.permissions import ShopMemberManagersWrite
-from shop.database.tenancy import open_shop, rows_of
-from shop.errors import Refusal
+from shop.database.tenancy import active_shop_transaction, shop_rows
+from shop.errors import RequestRejected
 from shop.logs import log_event
 from shop.sabotage import sabotaged
 from shop.sales.models import Receipt, Sale, SaleItem, Terminal
 from shop.sales.sell import (
-    Confirmed,
+    ConfirmedSale,
     confirm_then_commit,
     confirm_unstored,
-    lower_stock_early,
-    next_number,
+    deduct_stock_early,
+    next_sale_number,
     preview,
     sell,
 )
@@ -91,17 +91,17 @@ class Terminals(APIView):
 
     def get(self, request: Request) -> Response:
         """List the shop's tills."""
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             rows = Terminal.objects.filter(tenant_id=shop.id).order_by("created_at", "id")
-            return page_of(request, rows, Terminal.as_dict)
+            return paginated_response(request, rows, Terminal.as_dict)
 
     def post(self, request: Request) -> Response:
         """Create a till."""
         body = TerminalBody(data=request.data)
         body.is_valid(raise_exception=True)
         code, branch = body.validated_data["terminal_id"], body.validated_data["branch"]
-        with open_shop(request.user) as shop:
-            if not find_reference(Branch.objects.all(), shop, branch, request.data):
+        with active_shop_transaction(request.user) as shop:
+            if not belongs_to_shop(Branch.objects.all(), shop, branch, request.data):
                 raise ValidationError({"branch": ["There is no such branch."]})
             try:
                 till = Terminal.objects.create(tenant_id=shop.id, branch_id=branch, terminal_id=code)
@@ -117,14 +117,14 @@ class CalculateTotals(APIView):
         """Return the totals that a sale would have, without making it."""
         body = TotalsBody(data=request.data)
         body.is_valid(raise_exception=True)
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             totals = preview(shop, body.validated_data)
         return Response(
             {
-                "subtotal": money(totals.subtotal),
-                "discount_amount": money(totals.discount),
-                "tax_amount": money(totals.tax),
-                "total": money(totals.total),
+                "subtotal": format_money(totals.subtotal),
+                "discount_amount": format_money(totals.discount),
+                "tax_amount": format_money(totals.tax),
+                "total": format_money(totals.total),
             }
         )
 
@@ -139,32 +139,34 @@ class NewSale(APIView):
         order = body.validated_data
         try:
             confirmed = _make_sale(request, order)
-        except Refusal as refusal:
+        except RequestRejected as refusal:
             log_event("sale_refused", str(refusal.body.get("detail", refusal.body)), status=refusal.status)
             raise
         metrics.CONFIRMED.inc()
         sale = confirmed.sale
-        log_event("sale_confirmed", f"sale {sale.sale_number} confirmed", sale_id=str(sale.id), by=confirmed.by)
+        log_event(
+            "sale_confirmed", f"sale {sale.sale_number} confirmed", sale_id=str(sale.id), by=confirmed.confirmed_by
+        )
         response = created(_sale_as_dict(sale, confirmed.lines))
-        response.headers["X-Confirmed-By"] = confirmed.by
+        response.headers["X-Confirmed-By"] = confirmed.confirmed_by
         return response
 
 
-def _make_sale(request: Request, order: dict[str, Any]) -> Confirmed:
+def _make_sale(request: Request, order: dict[str, Any]) -> ConfirmedSale:
     """Allocate a sale number, then store and commit the sale, unless an active sabotage interferes."""
     if sabotaged("two_commits"):
-        lower_stock_early(request.user, order)
+        deduct_stock_early(request.user, order)
     try:
-        number = next_number(request.auth["tenant_id"])
+        number = next_sale_number(request.auth["tenant_id"])
         work = partial(sell, user_id=request.auth["user_id"], order=order, number=number)
         if sabotaged("ack_before_commit"):
             return confirm_then_commit(request.user, work)
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             return work(shop)
     except OperationalError as error:
         if not (sabotaged("ignore_full_disk") and isinstance(error.__cause__, DiskFull)):
             raise
-    with open_shop(request.user) as shop:
+    with active_shop_transaction(request.user) as shop:
         return confirm_unstored(shop, request.auth["user_id"], order)
 
 
@@ -173,9 +175,9 @@ class Sales(APIView):
 
     def get(self, request: Request) -> Response:
         """List the shop's sales, newest first."""
-        with open_shop(request.user) as shop:
-            rows = rows_of(Sale, shop).prefetch_related("lines").order_by("-created_at", "id")
-            return page_of(request, rows, lambda sale: _sale_as_dict(sale, list(sale.lines.all())))
+        with active_shop_transaction(request.user) as shop:
+            rows = shop_rows(Sale, shop).prefetch_related("lines").order_by("-created_at", "id")
+            return paginated_response(request, rows, lambda sale: _sale_as_dict(sale, list(sale.lines.all())))
 
 
 class OneSale(APIView):
@@ -183,8 +185,8 @@ class OneSale(APIView):
 
     def get(self, request: Request, sale_id: UUID) -> Response:
         """Return one of the shop's sales, or 404."""
-        with open_shop(request.user) as shop:
-            sale = rows_of(Sale, shop).filter(id=sale_id).prefetch_related("lines").first()
+        with active_shop_transaction(request.user) as shop:
+            sale = shop_rows(Sale, shop).filter(id=sale_id).prefetch_related("lines").first()
             if sale is None:
                 raise NotFound
             return Response(_sale_as_dict(sale, list(sale.lines.all())))
@@ -195,21 +197,23 @@ class ReceiptOfSale(APIView):
 
     def get(self, request: Request, sale_id: UUID) -> Response:
         """Return the sale's receipt, or 404 if the background task has not created it yet."""
-        with open_shop(request.user) as shop:
+        with active_shop_transaction(request.user) as shop:
             receipt = Receipt.objects.filter(tenant_id=shop.id, sale_id=sale_id).first()
         if receipt is None:
             raise NotFound
-        return Response({"number": receipt.number, "sale_id": sale_id, "created_at": moment(receipt.created_at)})
+        return Response(
+            {"number": receipt.number, "sale_id": sale_id, "created_at": format_timestamp(receipt.created_at)}
+        )
 
 
 def _sale_as_dict(sale: Sale, lines: list[SaleItem]) -> dict[str, Any]:
     return {
         "id": sale.id,
         "sale_number": sale.sale_number,
-        "subtotal": money(sale.subtotal),
-        "discount_amount": money(sale.discount_amount),
-        "tax": money(sale.tax),
-        "total": money(sale.total),
+        "subtotal": format_money(sale.subtotal),
+        "discount_amount": format_money(sale.discount_amount),
+        "tax": format_money(sale.tax),
+        "total": format_money(sale.total),
         "status": sale.status,
         "payment_method": sale.payment_method,
         "terminal": sale.terminal_id,
@@ -219,12 +223,12 @@ def _sale_as_dict(sale: Sale, lines: list[SaleItem]) -> dict[str, Any]:
             {
                 "inventory_item": line.inventory_item_id,
                 "quantity": line.quantity,
-                "unit_price": money(line.unit_price),
-                "discount": money(line.discount),
-                "subtotal": money(line.subtotal),
+                "unit_price": format_money(line.unit_price),
+                "discount": format_money(line.discount),
+                "subtotal": format_money(line.subtotal),
                 "notes": line.notes,
             }
             for line in sorted(lines, key=lambda line: (line.created_at, line.id))
         ],
-        "created_at": moment(sale.created_at),
+        "created_at": format_timestamp(sale.created_at),
     }

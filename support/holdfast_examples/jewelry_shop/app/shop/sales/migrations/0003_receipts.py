@@ -5,7 +5,7 @@ import uuid
 import django.db.models.deletion
 from django.db import migrations, models
 
-from shop.database.row_security import protect
+from shop.database.row_security import enable_row_security
 
 
 class Migration(migrations.Migration):
@@ -48,6 +48,6 @@ class Migration(migrations.Migration):
                 "db_table": "receipts",
             },
         ),
-        protect("receipts"),
-        protect("day_totals"),
+        enable_row_security("receipts"),
+        enable_row_security("day_totals"),
     )

@@ -2,7 +2,7 @@
 
 from django.db import migrations
 
-from shop.database.row_security import protect
+from shop.database.row_security import enable_row_security
 
 _TABLES = (
     "branches",
@@ -40,7 +40,7 @@ class Migration(migrations.Migration):
     )
 
     operations = (
-        *(protect(table) for table in _TABLES),
-        protect("tenants", column="id"),
+        *(enable_row_security(table) for table in _TABLES),
+        enable_row_security("tenants", column="id"),
         migrations.RunSQL(_GRANTS, migrations.RunSQL.noop),
     )

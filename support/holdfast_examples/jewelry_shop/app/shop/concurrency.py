@@ -5,20 +5,20 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
 # The queue size per process. It holds three seconds of a load spike, which pile up while another pod starts.
-WAITING = 24
+MAX_QUEUED = 24
 
 
-class Places:
+class ConcurrencyLimiter:
     """A concurrency limit with a bounded queue. The queue absorbs bursts, and further requests are rejected
     at once.
     """
 
-    def __init__(self, working: int, waiting: int = WAITING) -> None:
-        self._admitted_slots = threading.BoundedSemaphore(working + waiting)
-        self._active_slots = threading.BoundedSemaphore(working)
+    def __init__(self, max_active: int, max_queued: int = MAX_QUEUED) -> None:
+        self._admitted_slots = threading.BoundedSemaphore(max_active + max_queued)
+        self._active_slots = threading.BoundedSemaphore(max_active)
 
     @contextmanager
-    def taken(self, within: float) -> Iterator[bool]:
+    def slot(self, within: float) -> Iterator[bool]:
         """Wait up to `within` seconds for a free slot, and yield whether one was acquired. Hold it until the block
         ends.
         """

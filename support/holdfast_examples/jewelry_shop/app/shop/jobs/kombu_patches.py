@@ -8,7 +8,7 @@ from kombu.transport import redis as transport
 _ORIGINAL_CONNPARAMS = transport.Channel._connparams
 
 
-class Unacknowledged(transport.QoS):
+class DisconnectSafeQoS(transport.QoS):
     """Tracks unacknowledged messages, and sends nothing to the broker once the connection is lost.
 
     The broker redelivers them after CELERY_VISIBILITY_S. kombu 5.7 would read the settings of the lost connection, and
@@ -58,5 +58,5 @@ def _patched_connparams(channel: Any, asynchronous: bool = False) -> dict[str, A
 
 def install() -> None:
     """Apply this module's patches to kombu, for all broker connections that are opened from now on."""
-    transport.Channel.QoS = Unacknowledged
+    transport.Channel.QoS = DisconnectSafeQoS
     transport.Channel._connparams = _patched_connparams

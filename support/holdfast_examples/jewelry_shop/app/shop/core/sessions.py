@@ -21,14 +21,14 @@ class SessionStore(CacheSessionStore):
         return {}
 
 
-def remember_signin(tenant_id: str, session_key: str, lifetime_s: int) -> None:
+def index_session(tenant_id: str, session_key: str, lifetime_s: int) -> None:
     """Add a session to its shop's index in Redis, so that it can be deleted with the shop."""
     redis, key = get_redis_connection("default"), cache.make_key(_INDEX.format(tenant_id=tenant_id))
     redis.sadd(key, cache.make_key(SessionStore.cache_key_prefix + session_key))
     redis.expire(key, lifetime_s)
 
 
-def forget_shop(tenant_id: str) -> None:
+def clear_shop_cache(tenant_id: str) -> None:
     """Delete the shop's sessions, and every cache key that contains its id."""
     redis = get_redis_connection("default")
     index = cache.make_key(_INDEX.format(tenant_id=tenant_id))
