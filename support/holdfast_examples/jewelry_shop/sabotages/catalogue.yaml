@@ -211,7 +211,7 @@
   kind: switch
   change: "ready_needs_cache: readiness fails when the cache does not respond"
   must_fail: [JS-605]
-  named_cause: "all pods taken out of service while the cache was away"
+  named_cause: "all pods taken out of service while the cache was down"
   origin: general
   steps: [{switch: ready_needs_cache}]
 - id: JS-S-34
@@ -321,7 +321,7 @@
   kind: live
   change: "Service redis, selector component=sentinel: the cache's Service points to the Sentinels"
   must_fail: [JS-103]
-  named_cause: "redis leads to"
+  named_cause: "redis has endpoints that are not ready pods of its workload"
   origin: own
   steps:
     - patch: {kind: service, name: redis, body: {spec: {selector: {component: sentinel}}}}
@@ -517,7 +517,7 @@
   kind: live
   change: "Service django-service, port 80 points to port 8001 of the pods"
   must_fail: [JS-103, JS-104]
-  named_cause: "django-service leads to port 8001, where no process listens"
+  named_cause: "django-service routes to port 8001, where no process listens"
   origin: general
   steps:
     - patch:

@@ -107,7 +107,7 @@ CASES: dict[str, Callable[[], Case]] = {
         answers.answered(200),
         OK,
         (READ_ONLY, "database_read_only"),
-        (HttpResponse("GET", "/x", 0, error="timed out"), "answered not at all: no answer came (timed out"),
+        (HttpResponse("GET", "/x", 0, error="timed out"), "answered not at all: no response (timed out"),
         (replace(OK, status=302), "302"),
     ),
     "answered in time": lambda: Case(
@@ -185,7 +185,7 @@ CASES: dict[str, Callable[[], Case]] = {
         request_logs.CustomerRequests([OK]),
         (
             request_logs.CustomerRequests([replace(OK, text='{"status": "ok", "version": "0.9"}')]),
-            "version 0.9, installed is 1.0.0",
+            "version 0.9 instead of 1.0.0",
         ),
     ),
     "known": lambda: Case(
@@ -243,7 +243,7 @@ CASES: dict[str, Callable[[], Case]] = {
         replication_at_rest.are_refused_as_read_only(),
         replication_at_rest.WriteAttempts([("db-1", "25006")]),
         (replication_at_rest.WriteAttempts([("db-1", "")]), "db-1 accepted a write"),
-        (replication_at_rest.WriteAttempts([("db-1", "42501")]), "refused with 42501"),
+        (replication_at_rest.WriteAttempts([("db-1", "42501")]), "rejected the write with SQLSTATE 42501"),
     ),
     "basket": lambda: Case(
         baskets.lies_on_the_master("basket"),
@@ -255,9 +255,9 @@ CASES: dict[str, Callable[[], Case]] = {
         ledger.keeps_every_confirmed_write(1, what="sales"),
         ledger.ReadBack([LEDGER]),
         (ledger.ReadBack([LOST]), "confirmed sales missing after failover: 2"),
-        (ledger.ReadBack([replace(LEDGER, duplicates=["sales-000001"])]), "1 is there twice"),
+        (ledger.ReadBack([replace(LEDGER, duplicates=["sales-000001"])]), "1 is duplicated"),
         (ledger.ReadBack([replace(LEDGER, altered=["sales-000001"])]), "1 is changed"),
-        (ledger.ReadBack([replace(LEDGER, phantom=["sales-000001"])]), "1 is there although refused"),
+        (ledger.ReadBack([replace(LEDGER, phantom=["sales-000001"])]), "1 is stored although rejected"),
     ),
     "verdict": lambda: Case(
         keeps_the_promise("x"),
@@ -291,7 +291,7 @@ CASES: dict[str, Callable[[], Case]] = {
     "taken out": lambda: Case(
         served.never_taken_out(),
         served.OutOfService([], 3),
-        (served.OutOfService(["a", "b", "c"], 3), "all pods taken out of service while the cache was away"),
+        (served.OutOfService(["a", "b", "c"], 3), "all pods taken out of service while the cache was down"),
         (served.OutOfService(["a"], 3), "1 of 3 pods"),
         (served.OutOfService([], 0), "no pod in service"),
     ),
@@ -327,16 +327,16 @@ def test_too_few_confirmed_writes_are_inconclusive() -> None:
 
 
 def test_a_ledger_read_from_too_few_members_is_inconclusive() -> None:
-    with pytest.raises(Unknown, match="1 places instead of 3"):
+    with pytest.raises(Unknown, match="only 1 of 3 members"):
         ledger.keeps_every_confirmed_write(3).matches(ledger.ReadBack([LEDGER]))
 
 
 def test_too_few_requests_are_inconclusive() -> None:
     with pytest.raises(Unknown):
         served.turned_away_at_most(1.0).matches(replace(SERVED, requests=2999))
-    with pytest.raises(Unknown, match="none was sent"):
+    with pytest.raises(Unknown, match="no request was sent"):
         served.were_never_all_refused_for(1.0).matches(replace(SERVED, gap=1.2, pause=0.3))
-    with pytest.raises(Unknown, match="not 99 %"):
+    with pytest.raises(Unknown, match="not percentile 99"):
         served.were_served_within(99, 2).matches(SERVED)
 
 

@@ -38,7 +38,7 @@ class StoredJob:
         if not self.done:
             return f"is {self.status}"
         if not self.once:
-            return f"stored {self.lines} result rows for {self.steps} steps"
+            return f"has {self.lines} lines for {self.steps} steps, with a missing or repeated step or a wrong total"
         return f"took {self.seconds:.0f} s" if self.seconds is None or self.seconds > limit else ""
 
 
