@@ -1,4 +1,4 @@
-# A Sentinel beside each server. Both are known by the address of a Service that leads to their pod alone.
+# Redis with a Sentinel in each pod. Both announce the address of a Service that selects only their pod.
 promises: [redis]
 cluster: {namespace: announced}
 redis:

@@ -1,6 +1,6 @@
 namespace: orders
 kustomization: manifests
-module:                            # the operator, as its makers ship it: module.yaml of the kustomization
+module:                            # the operator's upstream manifests, included as module.yaml
   program: cnpg
   name: github.com/cloudnative-pg/cloudnative-pg
   manifests: releases/cnpg-1.30.2.yaml

@@ -1,4 +1,4 @@
-# As profile.yaml, for somebody who lets the leader be hit although confirmed writes may be lost.
+# Like profile.yaml, but allows faults on the primary even if acknowledged writes may be lost.
 promises: [postgres]
 cluster: {namespace: orders}
 postgres:

@@ -1,4 +1,4 @@
-# As profile.yaml, with a restore drill. The archive comes with `holdfast up --with cnpg --add seaweedfs`.
+# Like profile.yaml, with a restore drill. Deploy the archive with `holdfast up --with cnpg --add seaweedfs`.
 promises: [postgres]
 cluster: {namespace: orders}
 postgres:

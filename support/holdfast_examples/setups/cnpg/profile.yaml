@@ -1,5 +1,5 @@
-# A PostgreSQL under CloudNativePG that confirms a write when a copy has it. A leader that hangs keeps its role until it ends or
-# goes on (PG-103).
+# PostgreSQL under CloudNativePG, with synchronous replication. A hung primary keeps its role until it exits or resumes
+# (PG-103).
 promises: [postgres]
 cluster: {namespace: orders}
 postgres:

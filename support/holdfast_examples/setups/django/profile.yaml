@@ -1,5 +1,5 @@
-# Django's admin site, which this project has not written, on a PostgreSQL under Patroni and a Redis that caches its sessions.
-# Celery workers take their jobs from the same Redis.
+# Django's admin site, a third-party application, with PostgreSQL under Patroni and Redis as its session cache. Celery
+# uses the same Redis as its broker.
 promises: [web]
 cluster: {namespace: django}
 workloads:

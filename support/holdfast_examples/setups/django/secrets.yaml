@@ -5,4 +5,4 @@ postgres-secrets:
   patroni-api-password: random
 redis: {password: random}
 django: {secret-key: random, database-password: random}
-django-admin: {password: random}   # of the account `admin`
+django-admin: {password: random}   # for the account `admin`

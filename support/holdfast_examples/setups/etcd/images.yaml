@@ -1,2 +1,2 @@
-# The image is the etcd of the embedded cluster itself.
+# This set-up reuses the embedded cluster's etcd image.
 []

@@ -1,4 +1,4 @@
-# Three members of etcd with its default times. The key `etcd` needs the package holdfast-etcd (support/plugins/etcd).
+# Three etcd members with default timeouts. The key `etcd` needs the package holdfast-etcd (support/plugins/etcd).
 promises: [database]
 cluster: {namespace: registries}
 etcd:

@@ -1,4 +1,4 @@
-# Three members of MariaDB with Galera behind one Service. The key `mysql` needs the extra of that name.
+# Three members of MariaDB with Galera behind one Service. Needs the Python extra `mysql`.
 promises: [database]
 cluster: {namespace: galera}
 mysql:

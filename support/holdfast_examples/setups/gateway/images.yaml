@@ -1,3 +1,3 @@
-# The gateway is the Traefik of the embedded cluster's route `prebuilt`.
+# The gateway reuses the embedded cluster's Traefik image, which exists on the install route `prebuilt`.
 - names: [docker.io/holdfast/gateway-backend:1]
   containerfile: images/Containerfile

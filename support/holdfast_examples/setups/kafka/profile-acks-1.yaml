@@ -1,4 +1,4 @@
-# As profile.yaml, for a team that waits for the leader alone, and lets a replica that is behind take over.
+# Like profile.yaml, but with acks=1 and a topic that allows unclean leader election.
 promises: [queue]
 cluster: {namespace: kafka}
 kafka:

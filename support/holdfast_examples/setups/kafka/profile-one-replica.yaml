@@ -1,4 +1,4 @@
-# As profile.yaml, for a team whose topic has one replica, and that lets it be hit all the same.
+# Like profile.yaml, but the topic has only one replica, and faults are allowed anyway.
 promises: [queue]
 cluster: {namespace: kafka}
 kafka:

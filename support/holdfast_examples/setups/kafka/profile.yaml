@@ -1,4 +1,4 @@
-# Three members of Kafka, each broker and controller, and a topic with three replicas of which two must confirm.
+# Three Kafka nodes, each both broker and controller. The topic has three replicas, and two must acknowledge a write.
 promises: [queue]
 cluster: {namespace: kafka}
 kafka:

@@ -1,4 +1,4 @@
-# As profile.yaml, for somebody who lets a server be hit although confirmed writes may be lost.
+# Like profile.yaml, but allows faults on a server even if acknowledged writes may be lost.
 promises: [database]
 cluster: {namespace: mariadb}
 mysql:

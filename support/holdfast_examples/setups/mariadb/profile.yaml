@@ -1,4 +1,4 @@
-# One MariaDB, and nothing that takes over. The key `mysql` needs the extra of that name.
+# One MariaDB server, without failover. Needs the Python extra `mysql`.
 promises: [database]
 cluster: {namespace: mariadb}
 mysql:

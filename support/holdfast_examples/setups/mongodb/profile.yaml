@@ -1,4 +1,4 @@
-# A replica set of three members, written to with the server's default write concern. The key `mongodb` needs the extra of that name.
+# A replica set of three members, using the server's default write concern. Needs the Python extra `mongodb`.
 promises: [database]
 cluster: {namespace: mongodb}
 mongodb:

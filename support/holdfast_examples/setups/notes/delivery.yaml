@@ -1,6 +1,6 @@
 namespace: notes
 kustomization: manifests
 wait_for: [StatefulSet/postgres, Deployment/notes]
-switches:                          # where sabotages change settings, and who reads them at start
+switches:                          # the ConfigMap that sabotages change, and the workloads that read it at startup
   configmap: notes-urls
   read_by: [Deployment/notes]

@@ -1,4 +1,4 @@
-# The same notes for somebody who is content with a single instance.
+# The notes website, for a team that accepts a single replica.
 promises: [web]
 cluster: {namespace: notes}
 workloads: {server: {deployment: notes, replicas: {at_least: 1}, port: 8888, health: /v1/__lbheartbeat__}}

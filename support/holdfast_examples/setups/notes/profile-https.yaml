@@ -1,4 +1,4 @@
-# The same notes as browsers reach them: through the Ingress, with a certificate of a private authority.
+# The notes website as browsers reach it: through the Ingress, with a certificate from a private CA.
 promises: [web]
 cluster: {namespace: notes}
 workloads: {server: {deployment: notes, replicas: 2, port: 8888, health: /v1/__lbheartbeat__}}

@@ -1,4 +1,4 @@
-# Kinto, a store for notes and other small things that this project has not written: everybody may write there.
+# Kinto, a third-party JSON store, used here for notes. Writing needs no login.
 # Its image has no shell, and its namespace enforces the Pod Security level `restricted`.
 promises: [web]
 cluster: {namespace: notes}
@@ -17,7 +17,7 @@ web:
     write:
       path: /v1/buckets/notes/collections/notes/records
       body: {data: {text: "{id}"}}
-      read: "/v1/buckets/notes/collections/notes/records?text={id}"   # every note with this text: also one that is there twice
+      read: "/v1/buckets/notes/collections/notes/records?text={id}"   # returns all notes with this text, including duplicates
       remove: "/v1/buckets/notes/collections/notes/records?text={id}"
     workloads: [server]
     uses: [records]

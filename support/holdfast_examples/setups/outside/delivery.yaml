@@ -1,7 +1,7 @@
 namespace: outside
 kustomization: manifests
 wait_for: [Deployment/django]
-outside:                           # containers beside the cluster, by the name that pods resolve
+outside:                           # containers outside the cluster, by the DNS name that pods use
   pages.outside.test:
     image: postgres
     addresses: [198.18.0.101, 198.18.0.102]

@@ -1,4 +1,4 @@
-# Django's admin site on a PostgreSQL and a Redis that are not in the cluster. Their provider has an API that fails them over.
+# Django's admin site with PostgreSQL and Redis outside the cluster. Their provider has a failover API.
 promises: [postgres, redis, web]
 cluster: {namespace: outside}
 observer: {image: "holdfast/observer:1"}

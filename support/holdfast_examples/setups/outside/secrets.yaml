@@ -1,4 +1,4 @@
-pages: {password: random}   # of the account `holdfast`
+pages: {password: random}   # for the account `holdfast`
 redis: {password: random}
 django: {secret-key: random, database-password: random}
-django-admin: {password: random}   # of the account `admin`
+django-admin: {password: random}   # for the account `admin`

@@ -1,5 +1,5 @@
-# A PostgreSQL under Patroni with its default settings. No copy has a write before it is confirmed, so that it can be lost
-# with the leader (PG-104, PG-108). A silent leader is replaced after 20 to 40 s, and 30 are promised (PG-103).
+# PostgreSQL under Patroni, with default settings. Replication is asynchronous, so acknowledged writes can be lost with
+# the primary (PG-104, PG-108). An unresponsive primary is replaced after 20 to 40 s, and the limit is 30 s (PG-103).
 promises: [postgres]
 cluster: {namespace: databases}
 postgres:

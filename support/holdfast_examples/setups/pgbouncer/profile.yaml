@@ -1,4 +1,4 @@
-# PgBouncer before a PostgreSQL under Patroni, with a synchronous replica. The writers come through the pooler.
+# PgBouncer in front of PostgreSQL under Patroni, with a synchronous replica. Writes go through the pooler.
 promises: [postgres]
 cluster: {namespace: pooled}
 postgres:

@@ -1,4 +1,4 @@
-# As profile.yaml, for a team whose messages go to a classic queue, and that lets it be hit all the same.
+# Like profile.yaml, but messages go to a classic queue, and faults are allowed anyway.
 promises: [queue]
 cluster: {namespace: rabbitmq}
 rabbitmq:

@@ -1,4 +1,4 @@
-# As profile-classic.yaml, for a team that does not mark its messages as persistent.
+# Like profile-classic.yaml, but messages are not marked as persistent.
 promises: [queue]
 cluster: {namespace: rabbitmq}
 rabbitmq:

@@ -1,4 +1,4 @@
-# Three members of RabbitMQ, and a quorum queue with a copy on each.
+# Three RabbitMQ nodes, and a quorum queue with a replica on each.
 promises: [queue]
 cluster: {namespace: rabbitmq}
 rabbitmq:

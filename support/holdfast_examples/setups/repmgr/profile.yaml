@@ -1,4 +1,4 @@
-# PostgreSQL under repmgr, with a synchronous replica and HAProxy as the way in. holdfast knows it by SQL alone.
+# PostgreSQL under repmgr, with a synchronous replica, behind HAProxy. holdfast inspects it only through SQL.
 promises: [postgres]
 cluster: {namespace: repmgr}
 postgres:

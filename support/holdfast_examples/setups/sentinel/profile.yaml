@@ -1,5 +1,5 @@
-# A Redis whose Sentinels have their default times: they replace a master only when it has been silent for 30 s, which is
-# longer than promised (RD-102, RD-103, RD-106).
+# Redis with default Sentinel timeouts. A master is replaced only after it has been unresponsive for 30 s, which exceeds
+# the promised limit (RD-102, RD-103, RD-106).
 promises: [redis]
 cluster: {namespace: caches}
 redis:

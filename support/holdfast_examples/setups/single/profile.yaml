@@ -1,5 +1,5 @@
-# One PostgreSQL with a dump, one Valkey, and nothing that takes over. Valkey speaks only TLS, wants a client
-# certificate, and lets in one ACL user with keys of its own.
+# One PostgreSQL with a dump, and one Valkey, both without failover. Valkey requires TLS with a client certificate, and
+# has one ACL user that is limited to its own keys.
 promises: [postgres, redis]
 cluster: {namespace: single}
 postgres:

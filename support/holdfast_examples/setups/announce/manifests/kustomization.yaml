@@ -1,4 +1,4 @@
-# Redis with a Sentinel in each pod, and a Service for each pod whose address both announce.
+# Redis with a Sentinel in each pod. Each pod has its own Service, whose address Redis and the Sentinel announce.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: announced

@@ -1,8 +1,8 @@
-# Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: RD-S-02
   suffix: announce
   kind: live
-  change: "a quorum of four, and there are three Sentinels"
+  change: "the Sentinel quorum is four, but there are only three Sentinels"
   must_fail: [RD-111]
   named_cause: "4 must agree, and so many cannot be reached"
   origin: general

@@ -1,4 +1,4 @@
-# An S3 server for the backups and the WAL. Barman makes the bucket.
+# An S3 server for the backups and the WAL. Barman creates the bucket.
 apiVersion: v1
 kind: Service
 metadata:
@@ -26,7 +26,7 @@ spec:
   template:
     metadata: {labels: {app: archive}}
     spec:
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # a lost machine must not take it away with the leader
+      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # so that it survives the loss of the primary's node
       automountServiceAccountToken: false
       securityContext: {runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001}
       terminationGracePeriodSeconds: 10
@@ -46,4 +46,4 @@ spec:
           readinessProbe: {tcpSocket: {port: s3}, periodSeconds: 2}
           resources:
             requests: {cpu: 10m, memory: 96Mi}
-            limits: {memory: 1Gi}   # no GOMEMLIMIT: it holds 200 MB at its start, and collects garbage for ever near a limit
+            limits: {memory: 1Gi}   # no GOMEMLIMIT: it needs 200 MB at startup, and near a limit the GC runs constantly

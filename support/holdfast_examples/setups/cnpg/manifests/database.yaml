@@ -1,5 +1,5 @@
 apiVersion: postgresql.cnpg.io/v1
-kind: ImageCatalog                 # says which version is in an image whose name does not
+kind: ImageCatalog                 # declares the PostgreSQL version, which the image's tag does not show
 metadata:
   name: postgres
 spec:
@@ -12,7 +12,7 @@ metadata:
 spec:
   instances: 3
   imageCatalogRef: {apiGroup: postgresql.cnpg.io, kind: ImageCatalog, name: postgres, major: 15}
-  postgresUID: 10002               # of the image
+  postgresUID: 10002               # the user in the image
   postgresGID: 10002
   storage: {size: 1Gi}
   bootstrap:
@@ -20,19 +20,20 @@ spec:
       database: app
       owner: app
       secret: {name: orders-app}
-      postInitSQL: [GRANT pg_monitor TO app]   # so that the suite sees how the members copy each other
+      postInitSQL: [GRANT pg_monitor TO app]   # so that holdfast can read the replication status
   postgresql:
-    # Else confirmed writes can be lost with the leader. Without the quorum a copy takes over while the other one is away and
-    # may have more: after a restart of all members one was ahead of its new leader, and never followed it.
+    # Without synchronous replication, acknowledged writes can be lost with the primary. Without the failover quorum, a
+    # replica can be promoted while the other is down and may have more data. After a restart of all members, that left
+    # one replica ahead of its new primary and unable to follow it.
     synchronous: {method: any, number: 1, failoverQuorum: true}
     parameters:
-      archive_timeout: 20s                     # usually 5 min: the most that is lost with all members
+      archive_timeout: 20s                     # default 5 min; bounds the data loss if all members are lost
       shared_buffers: 32MB
       max_connections: "50"
       max_wal_size: 256MB
       wal_keep_size: 128MB
-      max_slot_wal_keep_size: 512MB            # else the slot of a member that stays away fills the volume
-      wal_retrieve_retry_interval: 500ms       # usually 5 s: a new leader confirms nothing until a copy has found it
+      max_slot_wal_keep_size: 512MB            # otherwise the slot of a member that stays down fills the volume
+      wal_retrieve_retry_interval: 500ms       # default 5 s; a new primary cannot commit until a replica connects
   backup:
     target: primary
     barmanObjectStore:
@@ -43,10 +44,10 @@ spec:
         secretAccessKey: {name: archive-writer, key: secret}
       wal: {compression: gzip}
       data: {compression: gzip, immediateCheckpoint: true}
-  # A third of what is usual: a successor waits for so long when a leader is lost with its machine. With 10 s writes were
-  # away for 43 to 47 s, and 45 are promised.
+  # A third of the default. A replica waits this long when the primary's node is lost. With 10 s, writes were down for
+  # 43 to 47 s, and the limit is 45 s.
   primaryLease: {leaseDurationSeconds: 5, renewDeadlineSeconds: 4, retryPeriodSeconds: 1}
-  smartShutdownTimeout: 15         # seconds for which a client that stays connected may hold up an end; usually three minutes
+  smartShutdownTimeout: 15         # how many seconds a connected client may delay a shutdown; default 180
   resources:
     requests: {cpu: 20m, memory: 96Mi}
     limits: {memory: 448Mi}

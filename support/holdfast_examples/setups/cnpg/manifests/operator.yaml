@@ -1,8 +1,8 @@
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: cnpg-system                # kustomize gives it the name of the set-up's own
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  name: cnpg-system                # kustomize renames it to the set-up's namespace
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -10,14 +10,14 @@ metadata: {name: cnpg-controller-manager, namespace: cnpg-system}
 spec:
   template:
     spec:
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # a lost machine must not take it away with the leader
+      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # so that it survives the loss of the primary's node
       containers:
         - name: manager
           image: holdfast/cnpg:1
           imagePullPolicy: IfNotPresent
           env:
             - name: OPERATOR_IMAGE_NAME
-              value: holdfast/cnpg:1   # the members start with it
+              value: holdfast/cnpg:1   # the database pods bootstrap from this image
             - name: MANAGE_WEBHOOK_CONFIGURATIONS
               value: "false"
           resources:

@@ -1,3 +1,3 @@
 #!/bin/bash
-# Waits until the operator has given the setting $1 the value $2; without $2, until it is empty.
+# Waits until the operator has set the PostgreSQL setting $1 to $2, or to empty if $2 is omitted.
 until value=$(psql -Atc "SHOW $1") && [[ $value == "${2:-}" ]]; do sleep 1; done

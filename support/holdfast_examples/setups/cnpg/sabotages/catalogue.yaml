@@ -1,5 +1,6 @@
-# Defaults of CloudNativePG that have cost its users data or their database. Same form as jewelry_shop/sabotages/catalogue.yaml.
-# An isolated primary only fails its liveness probe. The smart shutdown that follows lets open sessions go on committing.
+# CloudNativePG defaults that have caused data loss or outages. Same format as jewelry_shop/sabotages/catalogue.yaml.
+# An isolated primary only fails its liveness probe. During the smart shutdown that follows, open sessions keep
+# committing.
 - id: PG-S-05
   suffix: cnpg
   kind: live
@@ -15,7 +16,7 @@
         name: orders
         body: {spec: {smartShutdownTimeout: 180, postgresql: {synchronous: null}}}
     - run: {in: Service/orders-rw, container: postgres, command: bash -s synchronous_standby_names, script: await_setting.sh}
-# The operator keeps a slot for each replica, also while that is away.
+# The operator keeps a replication slot for each replica, even while the replica is down.
 - id: PG-S-10
   suffix: cnpg
   kind: live

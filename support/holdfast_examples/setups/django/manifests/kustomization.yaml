@@ -1,4 +1,4 @@
-# Django's admin site: two instances, two Celery workers, the set-up `patroni` with safe settings, and one Redis.
+# Django's admin site: two web pods, two Celery workers, the set-up `patroni` with safe settings, and one Redis.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: django

@@ -1,4 +1,4 @@
-"""Makes the database, its tables, the account `admin` and a first page. Nothing is changed where they are there."""
+"""Creates the database, its tables, the account `admin` and a first page, unless they already exist."""
 
 import os
 
@@ -8,7 +8,7 @@ from django.apps import apps
 from django.core.management import call_command
 from psycopg import sql
 
-# Without a superuser, role and database are the provider's.
+# Without a superuser password, this is a managed database, and its provider has created the role and the database.
 user, variable = ("postgres", "SUPERUSER") if "SUPERUSER_PASSWORD" in os.environ else ("django", "POSTGRES")
 with psycopg.connect(
     host=os.environ["POSTGRES_HOST"],
@@ -18,7 +18,7 @@ with psycopg.connect(
     connect_timeout=2,
     autocommit=True,
 ) as server:
-    server.execute("SELECT pg_advisory_lock(1)")  # one instance at a time
+    server.execute("SELECT pg_advisory_lock(1)")  # one pod at a time
     if not server.execute("SELECT 1 FROM pg_roles WHERE rolname = 'django'").fetchone():
         server.execute(sql.SQL("CREATE ROLE django LOGIN PASSWORD {}").format(os.environ["POSTGRES_PASSWORD"]))
     if not server.execute("SELECT 1 FROM pg_database WHERE datname = 'django'").fetchone():

@@ -1,4 +1,4 @@
-"""Work in the background: an editor orders a report, and a Celery worker publishes it as a page some seconds later."""
+"""Background jobs: an editor orders a report, and a Celery worker publishes it as a page a few seconds later."""
 
 import functools
 import socket
@@ -18,7 +18,9 @@ from kombu.exceptions import OperationalError
 from redis import Redis, RedisError
 
 _WORK_S = 4
-_OPEN = "open reports"  # a sorted set: each name with the time at which its job was last sent
+_OPEN_REPORTS_KEY = (
+    "open reports"  # a sorted set of report names, scored by the time at which their job was last queued
+)
 _FORM = '<form method="post">{% csrf_token %}<input name="name"><button>Order</button></form>'
 
 app = Celery("reports")
@@ -31,7 +33,7 @@ def _redis() -> Redis:
 
 
 def _publish(name: str) -> None:
-    """A job may be delivered twice, so it looks for its page first."""
+    """Simulate some work, then publish the report as a page. Idempotent, because a job may be delivered twice."""
     cache.set(f"report:{name}", socket.gethostname(), timeout=2 * _WORK_S)
     time.sleep(_WORK_S)
     with transaction.atomic(), connection.cursor() as cursor:
@@ -40,43 +42,50 @@ def _publish(name: str) -> None:
         page, _ = pages.get_or_create(url=f"/{name}/", defaults={"title": "Report"})
         page.sites.add(1)
     cache.delete(f"report:{name}")
-    _redis().zrem(_OPEN, name)
+    _redis().zrem(_OPEN_REPORTS_KEY, name)
 
 
 publish = app.task(_publish, name="publish", autoretry_for=[DatabaseError], retry_backoff=True, max_retries=5)
 
 
-def _send(name: str) -> None:
-    _redis().zadd(_OPEN, {name: time.time()})
+def _enqueue(name: str) -> None:
+    """Record the report as unfinished, and queue its Celery job."""
+    _redis().zadd(_OPEN_REPORTS_KEY, {name: time.time()})
     publish.delay(name)
 
 
-def _send_again(after_s: float) -> None:
-    """Redis drops a job when it hands it over. A worker that dies before it has noted the job there loses it."""
+def _requeue_overdue(after_s: float) -> None:
+    """Keep requeuing the reports that are still unfinished `after_s` seconds after they were queued.
+
+    Redis removes a job when a worker fetches it. If the worker dies before recording it as unacknowledged, it is lost.
+    """
     while True:
         time.sleep(2)
         with suppress(RedisError, OperationalError):
-            for name in _redis().zrangebyscore(_OPEN, 0, time.time() - after_s):
-                _send(name)
+            for name in _redis().zrangebyscore(_OPEN_REPORTS_KEY, 0, time.time() - after_s):
+                _enqueue(name)
 
 
 def _watch_open_reports(**_: object) -> None:
+    """Start a thread that requeues lost jobs, if a visibility timeout is configured."""
     if timeout := settings.CELERY_BROKER_TRANSPORT_OPTIONS.get("visibility_timeout"):
-        threading.Thread(target=_send_again, args=[2 * timeout], daemon=True).start()
+        threading.Thread(target=_requeue_overdue, args=[2 * timeout], daemon=True).start()
 
 
 worker_ready.connect(_watch_open_reports)
 
 
 def order(request: HttpRequest) -> HttpResponse:
+    """Show the order form, or on POST queue a job for the named report."""
     if request.method != "POST":
         return HttpResponse(engines["django"].from_string(_FORM).render(request=request))
     if not (name := request.POST.get("name", "")).isalnum():
         return HttpResponse("A name has only letters and digits.", status=400)
-    _send(name)
+    _enqueue(name)
     return HttpResponse("The report is ordered.", status=202)
 
 
 def progress(_: HttpRequest, name: str) -> HttpResponse:
+    """Respond with whether the report's job is running, and on which worker."""
     worker = cache.get(f"report:{name}")
     return JsonResponse({"running": bool(worker), "worker": worker})

@@ -1,11 +1,11 @@
-"""Django's admin site with its flat pages. Every wait for the database or the cache is bounded."""
+"""Settings for Django's admin site with flat pages. Every call to the database or the cache has a timeout."""
 
 import os
 from typing import Any
 from urllib.parse import quote
 
 SECRET_KEY = os.environ["SECRET_KEY"]
-ALLOWED_HOSTS = ["*"]  # the kubelet asks by the pod's address
+ALLOWED_HOSTS = ["*"]  # the kubelet's probes use the pod's IP address
 ROOT_URLCONF = "urls"
 SITE_ID = 1
 STATIC_URL = "/static/"
@@ -58,7 +58,7 @@ DATABASES = {
         "CONN_HEALTH_CHECKS": True,
         "OPTIONS": {
             "pool": _POOL,
-            "target_session_attrs": "read-write",  # a former leader may be behind the Service for a moment
+            "target_session_attrs": "read-write",  # a former primary may be behind the Service for a moment
             "connect_timeout": 2,
             "tcp_user_timeout": 4000,
             "keepalives_idle": 2,
@@ -87,9 +87,9 @@ CELERY_BROKER_TRANSPORT_OPTIONS: dict[str, float] = {"socket_connect_timeout": 1
 if os.environ.get("SABOTAGE") != "celery-defaults":
     CELERY_TASK_ACKS_LATE = True  # by default a job leaves the queue when it begins, and dies with its worker
     CELERY_WORKER_PREFETCH_MULTIPLIER = 1
-    # Redis does not notice that a worker has died. Another worker puts its jobs back when they are older than the
-    # visibility timeout (default: 1 h), which must be longer than any job. It looks every 100 s by default, under a
-    # lock that outlives a killed holder by 300 s.
+    # Redis does not notice that a worker has died. Another worker requeues its jobs when they are older than the
+    # visibility timeout (default: 1 h), which must be longer than any job. By default it checks every 100 s, under a
+    # lock that stays held for 300 s if its holder is killed.
     CELERY_BROKER_TRANSPORT_OPTIONS |= {
         "visibility_timeout": int(os.environ.get("VISIBILITY_TIMEOUT_S", "15")),
         "unacked_restore_interval": 2,
@@ -101,6 +101,6 @@ LOGGING = {
     "version": 1,
     "disable_existing_loggers": False,
     "handlers": {"console": {"class": "logging.StreamHandler"}},
-    # Django's own handler renders a report for the admins' mail at every error, also when there are none.
+    # Django's default handler renders an email to the admins for every error, even if no admins are configured.
     "loggers": {"django": {"handlers": ["console"], "level": "ERROR"}},
 }

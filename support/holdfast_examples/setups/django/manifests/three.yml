@@ -1,6 +1,6 @@
-# After safe.yml, which is for four members.
+# Overrides safe.yml, which assumes four members.
 bootstrap:
   dcs:
     synchronous_node_count: 1
-    synchronous_mode_strict: true   # without a replica nothing is confirmed
-    primary_start_timeout: 0        # a leader that has crashed is replaced, not waited for
+    synchronous_mode_strict: true   # acknowledge no write without a replica
+    primary_start_timeout: 0        # fail over immediately when the primary crashes

@@ -1,4 +1,4 @@
-"""The admin site, the pages that are made there, the reports, and an answer for the probes."""
+"""URLs for the admin site, its flat pages, the reports, and the health check."""
 
 from django.contrib import admin
 from django.urls import include, path

@@ -32,10 +32,10 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # still schedules on a single node; lost nodes are not counted
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: django}}
-          matchLabelKeys: [pod-template-hash]   # or a rollout could leave both on one machine
+          matchLabelKeys: [pod-template-hash]   # otherwise a rollout could leave both pods on one node
       volumes:
         - {name: settings, configMap: {name: django-settings}}
         - {name: scratch, emptyDir: {}}
@@ -43,7 +43,7 @@ spec:
         - name: prepare
           image: holdfast/django-admin:1
           imagePullPolicy: IfNotPresent
-          args: [sh, -c, "until python3 /etc/django/prepare.py; do sleep 2; done"]   # the database may still be on its way
+          args: [sh, -c, "until python3 /etc/django/prepare.py; do sleep 2; done"]   # the database may still be starting
           env:
             - {name: POSTGRES_HOST, value: orders-db}
             - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: django, key: database-password}}}
@@ -77,8 +77,8 @@ spec:
             - {name: settings, mountPath: /etc/django, readOnly: true}
             - {name: scratch, mountPath: /tmp}
           lifecycle:
-            preStop: {sleep: {seconds: 4}}   # until everybody knows that it takes no more requests
-          # /healthz asks neither the database nor the cache.
+            preStop: {sleep: {seconds: 4}}   # time for proxies to stop sending requests to this pod
+          # /healthz does not depend on the database or the cache.
           startupProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 1

@@ -1,4 +1,4 @@
--- The link to its site is the last row of a new page. Django reads neither again before it confirms.
+-- The last row written for a new page links it to its site. Django rereads neither row before it reports success.
 CREATE FUNCTION lose_page() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     DELETE FROM django_flatpage_sites WHERE flatpage_id = NEW.flatpage_id;

@@ -1,15 +1,15 @@
-# What breaks a promise of a website with a database. Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Sabotages for a website with a database. Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: WB-S-05
   suffix: django
   kind: live
-  change: "a trigger in Django's database deletes one of fifty new pages"
+  change: "a trigger in Django's database deletes one in fifty new pages"
   must_fail: [WB-107]
   named_cause: "acknowledged writes are missing"
   origin: general
   spoils_data: true
   steps:
     - run:
-        in: Service/orders-db   # the leader
+        in: Service/orders-db   # the primary
         container: postgres
         command: psql -U postgres -h /run/postgresql -d django -v ON_ERROR_STOP=1
         script: WB-S-05.sql
@@ -22,7 +22,7 @@
   steps: [{switch: spent-pool}]
 - id: WB-S-11
   kind: live
-  change: "Deployment django: the liveness probe asks for a page from the database, and gives up at the first failure"
+  change: "Deployment django: the liveness probe requests a page that needs the database, with failureThreshold 1"
   must_fail: [WB-111]
   named_cause: "instances were restarted after the database had crashed"
   origin: Apicurio/apicurio-registry-operator issue 215
@@ -46,7 +46,7 @@
   restart: [Deployment/worker]
 - id: WB-S-14
   kind: live
-  change: "Deployment worker: a job takes longer than the grace period, and the visibility timeout is Celery's hour"
+  change: "Deployment worker: a job outlasts the grace period, and the visibility timeout is Celery's default of one hour"
   must_fail: [WB-115]
   named_cause: "the worker was killed at the end of its grace period"
   origin: mitodl/ol-infrastructure issue 5404

@@ -1,4 +1,4 @@
-"""WB-S-10: options for a pool that opens its connections at the start and never another one."""
+"""Sabotage WB-S-10: options for a pool that opens its connections at startup and never reconnects."""
 
 from typing import Any, Self
 
@@ -7,7 +7,9 @@ import psycopg
 _SIZE = 8
 
 
-class _FirstOnly(psycopg.Connection):
+class _StartupOnlyConnection(psycopg.Connection):
+    """A connection class that fails to connect once the pool's initial connections have been opened."""
+
     opened = 0
 
     @classmethod
@@ -19,4 +21,4 @@ class _FirstOnly(psycopg.Connection):
         return connection
 
 
-OPTIONS = {"connection_class": _FirstOnly, "min_size": _SIZE, "max_size": _SIZE}
+OPTIONS = {"connection_class": _StartupOnlyConnection, "min_size": _SIZE, "max_size": _SIZE}

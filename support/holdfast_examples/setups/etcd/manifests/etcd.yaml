@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: Service
@@ -38,7 +38,7 @@ spec:
       containers:
         - name: etcd
           image: localhost/holdfast/etcd:1
-          command: [tini, --, etcd]      # PID 1 could not be frozen from inside the container
+          command: [tini, --, etcd]      # as PID 1, etcd could not be frozen from inside the container
           args:
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/etcd/data
@@ -47,7 +47,7 @@ spec:
             - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(POD_NAME).etcd.registries:2380
             - --initial-cluster=etcd-0=http://etcd-0.etcd.registries:2380,etcd-1=http://etcd-1.etcd.registries:2380,etcd-2=http://etcd-2.etcd.registries:2380
-            - --max-wals=1               # files of 64 MB: the volume has room for this one and the next
+            - --max-wals=1               # each WAL file is 64 MB; the volume has room for two
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]

@@ -1,7 +1,7 @@
-# What breaks a promise of any database. Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Sabotages for the generic database promises. Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: DB-S-01
   kind: live
-  change: "etcd confirms writes before they are on disk"
+  change: "etcd acknowledges writes before they are on disk"
   must_fail: [DB-104]
   named_cause: "--unsafe-no-fsync"
   origin: own

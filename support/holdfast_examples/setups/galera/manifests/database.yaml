@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: Service
@@ -29,7 +29,7 @@ metadata:
 spec:
   serviceName: members
   replicas: 3
-  podManagementPolicy: Parallel   # after a total outage nobody starts before all have told their positions
+  podManagementPolicy: Parallel   # after a total outage, no member starts until all have reported their positions
   selector: {matchLabels: {app: galera}}
   template:
     metadata: {labels: {app: galera}}

@@ -1,4 +1,4 @@
-# Three members of MariaDB with Galera, each of which takes writes.
+# Three MariaDB Galera members, all of which accept writes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: galera

@@ -1,7 +1,7 @@
-"""Starts a member of Galera: it joins the primary component, or founds one when there is none.
+"""Starts a Galera member, which joins the primary component or bootstraps one if there is none.
 
-Only the most advanced member may found one, and only when every member has told its position. Until then this script
-tells its own at POSITION_PORT. The arguments are passed on to mariadbd, which takes the place of this process.
+Only the most advanced member may bootstrap, and only after every member has reported its position. While waiting, this
+script serves its own position on POSITION_PORT. It then execs mariadbd, passing on its arguments.
 """
 
 from __future__ import annotations
@@ -18,23 +18,26 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 POSITION_PORT = 4569
-NOWHERE = ("00000000-0000-0000-0000-000000000000", -1)  # the position of a member without data
+NO_POSITION = ("00000000-0000-0000-0000-000000000000", -1)  # the position of a member without data
 PRIMARY, NON_PRIMARY = "Primary", "non-Primary"  # values of wsrep_cluster_status
-STUCK_S = 10  # for so long, members that have lost their quorum may find it again by themselves
+STUCK_S = 10  # how long members that have lost quorum are given to regain it by themselves
 
 
-def recovered(data: Path, server: list[str]) -> tuple[str, int]:
-    """The last transaction that InnoDB has, as the cluster's UUID and a sequence number."""
+def recover_position(data: Path, server: list[str]) -> tuple[str, int]:
+    """Return the cluster UUID and sequence number of the last transaction in InnoDB. `server` is mariadbd's
+    command.
+    """
     if not (data / "mysql").is_dir() or (data / "sst_in_progress").exists():
-        return NOWHERE
-    command = [*server, "--wsrep-recover", "--wsrep-cluster-address=gcomm://"]  # demanded, but not used
+        return NO_POSITION
+    command = [*server, "--wsrep-recover", "--wsrep-cluster-address=gcomm://"]  # required, but not used
     log = subprocess.run(command, capture_output=True, text=True, check=False).stderr
-    if not (found := re.search(r"Recovered position: ([\w-]+):(-?\d+)", log)):
+    if not (match := re.search(r"Recovered position: ([\w-]+):(-?\d+)", log)):
         sys.exit(f"{log}\nThe position of this member cannot be recovered.")
-    return found[1], int(found[2])
+    return match[1], int(match[2])
 
 
-def tell(address: str, seqno: int) -> None:
+def serve_position(address: str, seqno: int) -> None:
+    """Send this member's sequence number to every client that connects to POSITION_PORT. Never returns."""
     with socket.create_server((address, POSITION_PORT)) as listener:
         while True:
             with listener.accept()[0] as connection:
@@ -42,7 +45,7 @@ def tell(address: str, seqno: int) -> None:
 
 
 def sql(host: str, statement: str) -> str:
-    """The last word of the answer; empty when there is none."""
+    """Run a statement on a member as root, and return the last word of its output, or "" if there is none."""
     command = [
         "timeout",
         "3",
@@ -55,12 +58,13 @@ def sql(host: str, statement: str) -> str:
         "-Ne",
         statement,
     ]
-    login = {**os.environ, "MYSQL_PWD": os.environ["MARIADB_ROOT_PASSWORD"]}
-    return "".join(subprocess.run(command, env=login, capture_output=True, text=True, check=False).stdout.split()[-1:])
+    environment = {**os.environ, "MYSQL_PWD": os.environ["MARIADB_ROOT_PASSWORD"]}
+    fields = subprocess.run(command, env=environment, capture_output=True, text=True, check=False).stdout.split()
+    return fields[-1] if fields else ""
 
 
 def state_of(host: str) -> int | str:
-    """The position of a member that waits, or the status of one that runs."""
+    """Return a waiting member's sequence number, a running member's wsrep_cluster_status, or "" if unreachable."""
     try:
         with socket.create_connection((host, POSITION_PORT), timeout=1) as connection:
             return int(connection.recv(32))
@@ -68,36 +72,38 @@ def state_of(host: str) -> int | str:
         return sql(host, "SHOW STATUS LIKE 'wsrep_cluster_status'")
 
 
-def await_turn(me: str, seqno: int, others: list[str]) -> list[str]:
-    """The members to join; none when this one is to found the primary component."""
-    moved, before = time.monotonic(), None
+def await_turn(this_member: str, seqno: int, others: list[str]) -> list[str]:
+    """Wait until this member may start. Return the members to join, or [] if it must bootstrap the cluster."""
+    last_change, previous_states = time.monotonic(), None
     while True:
         with ThreadPoolExecutor() as threads:
             states = dict(zip(others, threads.map(state_of, others), strict=True))
-        if states != before:
+        if states != previous_states:
             sys.stderr.write(f"At position {seqno}; the others: {states}\n")
-            moved, before = time.monotonic(), states
+            last_change, previous_states = time.monotonic(), states
         if running := [host for host, state in states.items() if state == PRIMARY]:
             return running
         waiting = {host: state for host, state in states.items() if isinstance(state, int)}
-        if len(waiting) == len(others) and all((-seqno, me) < (-state, host) for host, state in waiting.items()):
+        if len(waiting) == len(others) and all(
+            (-seqno, this_member) < (-state, host) for host, state in waiting.items()
+        ):
             return []
         stuck = [host for host, state in states.items() if state == NON_PRIMARY]
-        if len(waiting) + len(stuck) == len(others) and time.monotonic() - moved > STUCK_S:
-            for host in stuck:  # it starts again, and then tells its position
-                sql(host, "SET wsrep_on = OFF; SHUTDOWN")  # else it refuses that, too
+        if len(waiting) + len(stuck) == len(others) and time.monotonic() - last_change > STUCK_S:
+            for host in stuck:  # it will restart and then report its position
+                sql(host, "SET wsrep_on = OFF; SHUTDOWN")  # with wsrep on, it would reject even SHUTDOWN
         time.sleep(0.5)
 
 
 def main() -> None:
-    data, address, me = Path(os.environ["DATA"]), os.environ["POD_IP"], os.environ["MEMBER"]
+    data, address, this_member = Path(os.environ["DATA"]), os.environ["POD_IP"], os.environ["MEMBER"]
     server = ["mariadbd", *sys.argv[1:], f"--datadir={data}"]
     lock = os.open(data.parent, os.O_RDONLY)  # the server of a pod that was deleted by force may still run
     fcntl.flock(lock, fcntl.LOCK_EX)
     os.set_inheritable(lock, True)
-    uuid, seqno = recovered(data, server)
-    threading.Thread(target=tell, args=(address, seqno), daemon=True).start()
-    running = await_turn(me, seqno, [host for host in os.environ["MEMBERS"].split() if host != me])
+    uuid, seqno = recover_position(data, server)
+    threading.Thread(target=serve_position, args=(address, seqno), daemon=True).start()
+    running = await_turn(this_member, seqno, [host for host in os.environ["MEMBERS"].split() if host != this_member])
     if running:
         data.mkdir(exist_ok=True)
     else:

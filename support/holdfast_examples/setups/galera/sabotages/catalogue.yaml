@@ -1,4 +1,4 @@
-# Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: DB-S-10
   suffix: galera
   kind: live
@@ -16,7 +16,7 @@
   restart: [StatefulSet/galera]
 - id: DB-S-12
   kind: live
-  change: "pc.ignore_sb and pc.ignore_quorum on every member: one that is cut off stays a primary component"
+  change: "pc.ignore_sb and pc.ignore_quorum on every member, so a partitioned member stays a primary component"
   must_fail: [DB-108]
   named_cause: "both sides confirm writes"
   origin: general

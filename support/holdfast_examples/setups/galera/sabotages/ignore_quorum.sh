@@ -1,4 +1,4 @@
-# pc.ignore_sb alone takes effect only in an even split, which one member of three does not make.
+# pc.ignore_sb only applies to an even split. Isolating one member of three also needs pc.ignore_quorum.
 set -eu
 for member in $MEMBERS; do
     MYSQL_PWD=$MARIADB_ROOT_PASSWORD mariadb -h "$member" -uroot -e "SET GLOBAL wsrep_provider_options = 'pc.ignore_sb=true;pc.ignore_quorum=true'"

@@ -1,4 +1,4 @@
-# The kinds of the Gateway API that Traefik watches, without their schemas: so every default is spelt out where they are used.
+# The Gateway API CRDs that Traefik watches. They have no schemas, so resources must spell out every default.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -22,7 +22,7 @@ kind: ClusterRoleBinding
 metadata:
   name: holdfast:gateway
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast:gateway}
-subjects: [{kind: ServiceAccount, name: traefik, namespace: default}]   # kustomize puts the right one in
+subjects: [{kind: ServiceAccount, name: traefik, namespace: default}]   # kustomize sets the real namespace
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -59,7 +59,7 @@ spec:
     metadata: {labels: {app: traefik}}
     spec:
       serviceAccountName: traefik
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # which no fault hits
+      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # single-node faults never target this node
       terminationGracePeriodSeconds: 2
       securityContext:
         runAsUser: 65534

@@ -1,4 +1,4 @@
-# What all backends have in common.
+# The pod settings that all backends share.
 - {op: add, path: /spec/template/spec/automountServiceAccountToken, value: false}
 - {op: add, path: /spec/template/spec/terminationGracePeriodSeconds, value: 10}
 - op: add
@@ -13,7 +13,7 @@
       ports: [{name: http, containerPort: 8080}, {name: health, containerPort: 9000}]
       volumeMounts: [{name: settings, mountPath: /etc/site, readOnly: true}, {name: scratch, mountPath: /var/lib/nginx}]
       lifecycle:
-        preStop: {sleep: {seconds: 3}}   # until the gateway knows that it takes no more requests
+        preStop: {sleep: {seconds: 3}}   # time for the gateway to stop sending requests to this pod
       readinessProbe: {httpGet: {path: /healthz, port: health}, periodSeconds: 2, failureThreshold: 2}
       livenessProbe: {httpGet: {path: /healthz, port: health}, periodSeconds: 5, failureThreshold: 3}
       resources:

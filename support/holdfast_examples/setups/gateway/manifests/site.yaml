@@ -1,4 +1,4 @@
-# Their containers are in pod.yaml.
+# The backends. Their containers are defined in pod.yaml.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-"""Makes the team's topics with some events, and a consumer group that has read some. Fails while it is too early."""
+"""Creates sample topics with events, and a consumer group that has read some. Fails until all brokers are up."""
 
 import os
 import sys
@@ -23,7 +23,7 @@ LOGIN = {
 
 
 def prepare() -> None:
-    """The first commit of a group makes the topic of all offsets."""
+    """Create the topics, send events, and commit a consumer offset, which also creates __consumer_offsets."""
     admin = KafkaAdminClient(**LOGIN)
     if len(admin.describe_cluster()["brokers"]) < MEMBERS:
         sys.exit("prepare: waiting for the other members")
@@ -32,11 +32,13 @@ def prepare() -> None:
         admin.create_topics(missing)
     producer = KafkaProducer(acks="all", enable_idempotence=False, **LOGIN)
     for topic in TOPICS:
-        for sent in [producer.send(topic.name, b"event %d" % number, partition=0) for number in range(EVENTS)]:
-            sent.get(timeout=30)
-    consumer, first = KafkaConsumer(group_id="billing", enable_auto_commit=False, **LOGIN), TopicPartition("orders", 0)
-    consumer.assign([first])
-    consumer.commit({first: OffsetAndMetadata(EVENTS // 2, "", -1)})
+        futures = [producer.send(topic.name, b"event %d" % number, partition=0) for number in range(EVENTS)]
+        for future in futures:
+            future.get(timeout=30)
+    consumer = KafkaConsumer(group_id="billing", enable_auto_commit=False, **LOGIN)
+    partition = TopicPartition("orders", 0)
+    consumer.assign([partition])
+    consumer.commit({partition: OffsetAndMetadata(EVENTS // 2, "", -1)})
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Starts one member, which is broker and controller. The first also makes the team's topics, once.
+# Starts one member as both broker and controller. The first member also creates the sample topics, once.
 set -euo pipefail
 
 name=$HOSTNAME.kafka-headless.kafka.svc.cluster.local
@@ -15,9 +15,9 @@ END
 
 java=(
     java -Xms64m -Xmx192m -Xss512k -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError
-    -Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1 # a member that comes back has another address
+    -Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1 # a recreated pod has a new IP address
     -Dorg.slf4j.simpleLogger.defaultLogLevel=warn -Dorg.slf4j.simpleLogger.showDateTime=true
-    -Dorg.slf4j.simpleLogger.log.org.apache.kafka.clients.NetworkClient=error # a stack trace for each failed look-up
+    -Dorg.slf4j.simpleLogger.log.org.apache.kafka.clients.NetworkClient=error # hides a stack trace per failed lookup
 )
 [[ -e /var/lib/kafka/data/meta.properties ]] ||
     "${java[@]}" kafka.tools.StorageTool format --cluster-id aG9sZGZhc3Qta2Fma2EtMQ --config /tmp/server.properties

@@ -1,5 +1,5 @@
-# Settings of Kafka that lose events. The unsafe topics are always there: only the profile differs, which names one.
-# Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Kafka settings that lose events. The unsafe topics always exist; each sabotage only uses a profile that selects one.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: QU-S-01
   suffix: kafka
   kind: live

@@ -1,4 +1,4 @@
-# One MariaDB, and nothing that takes over.
+# One MariaDB server, without failover.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: mariadb

@@ -1,4 +1,4 @@
-# Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: DB-S-10
   suffix: mariadb
   kind: live

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: Service
@@ -43,7 +43,7 @@ spec:
           args: [bash, /etc/mongodb/start.sh, --bind_ip_all]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            # The full name is in the pod's /etc/hosts: a member knows itself before DNS has its new address.
+            # The FQDN is in the pod's /etc/hosts, so a member recognises itself before DNS has its new address.
             - {name: DOMAIN, value: mongodb.mongodb.svc.cluster.local}
             - {name: MEMBER, value: "$(POD_NAME).$(DOMAIN):27017"}
             - {name: MEMBERS, value: "mongodb-0.$(DOMAIN):27017 mongodb-1.$(DOMAIN):27017 mongodb-2.$(DOMAIN):27017"}

@@ -1,7 +1,8 @@
-"""Runs beside a new member until it belongs to a replica set that has its accounts and a team's collection.
+"""Runs alongside a new member until it belongs to a replica set with user accounts and sample data.
 
-The first member initiates the set. MongoDB refuses that when another member has one already, so a first member that has
-lost its volume cannot found a second set. Whoever becomes the primary makes the rest; each step may be repeated.
+The first member initiates the set. MongoDB rejects that if another member already belongs to one, so a first member
+that has lost its volume cannot create a second set. The primary creates the accounts and data. Every step is
+idempotent.
 """
 
 from __future__ import annotations
@@ -15,21 +16,22 @@ from typing import Any
 from pymongo import MongoClient, ReplaceOne
 from pymongo.errors import OperationFailure, PyMongoError
 
-ME, MEMBERS = os.environ["MEMBER"], os.environ["MEMBERS"].split()
+THIS_MEMBER, MEMBERS = os.environ["MEMBER"], os.environ["MEMBERS"].split()
 ROOT = {"username": os.environ["MONGO_INITDB_ROOT_USERNAME"], "password": os.environ["MONGO_INITDB_ROOT_PASSWORD"]}
 TESTER = {"username": "holdfast", "password": os.environ["HOLDFAST_PASSWORD"]}
 
 
-def local(**login: Any) -> MongoClient[dict[str, Any]]:
-    """By the loopback address, from which the first account may be made without one."""
-    port = int(ME.rpartition(":")[2])
+def connect_locally(**login: Any) -> MongoClient[dict[str, Any]]:
+    """Connect to this member over loopback, where MongoDB allows creating the first user without logging in."""
+    port = int(THIS_MEMBER.rpartition(":")[2])
     return MongoClient("127.0.0.1", port, directConnection=True, serverSelectionTimeoutMS=2000, **login)
 
 
-def fill(anybody: MongoClient[dict[str, Any]]) -> None:
-    with suppress(OperationFailure):  # it is there already, or the next command fails
-        anybody.admin.command("createUser", ROOT["username"], pwd=ROOT["password"], roles=["root"])
-    with local(**ROOT) as root:
+def create_users_and_data(anonymous: MongoClient[dict[str, Any]]) -> None:
+    """Create the root user, sample orders, and holdfast's user with its roles, unless they exist."""
+    with suppress(OperationFailure):  # either the user exists, or the next command will fail too
+        anonymous.admin.command("createUser", ROOT["username"], pwd=ROOT["password"], roles=["root"])
+    with connect_locally(**ROOT) as root:
         orders = [ReplaceOne({"_id": number}, {"item": f"order {number}"}, upsert=True) for number in range(1, 1001)]
         root.shop.orders.bulk_write(orders)
         if not root.admin.command("rolesInfo", "stepDown")["roles"]:
@@ -40,26 +42,27 @@ def fill(anybody: MongoClient[dict[str, Any]]) -> None:
             root.admin.command("createUser", TESTER["username"], pwd=TESTER["password"], roles=roles)
 
 
-def is_done(anybody: MongoClient[dict[str, Any]]) -> bool:
-    hello = anybody.admin.command("hello")
-    if "setName" not in hello and MEMBERS[0] == ME:
+def advance_setup(anonymous: MongoClient[dict[str, Any]]) -> bool:
+    """Perform the next step of setting up the replica set, and return whether this member is fully set up."""
+    hello = anonymous.admin.command("hello")
+    if "setName" not in hello and MEMBERS[0] == THIS_MEMBER:
         arbiter = os.environ.get("ARBITER")
         members = [{"_id": n, "host": host, "arbiterOnly": host == arbiter} for n, host in enumerate(MEMBERS)]
-        settings = {"chainingAllowed": False}  # else a secondary that hangs may hold up the other one
-        anybody.admin.command("replSetInitiate", {"_id": "rs0", "members": members, "settings": settings})
+        settings = {"chainingAllowed": False}  # otherwise a hung secondary could block the other one
+        anonymous.admin.command("replSetInitiate", {"_id": "rs0", "members": members, "settings": settings})
     if hello["isWritablePrimary"]:
-        fill(anybody)
+        create_users_and_data(anonymous)
     elif not hello.get("secondary"):
         return bool(hello.get("arbiterOnly"))
-    with local(**TESTER) as tester:
+    with connect_locally(**TESTER) as tester:
         return bool(tester.admin.command("ping")["ok"])
 
 
 def main() -> None:
-    with local() as anybody:
+    with connect_locally() as anonymous:
         while True:
             try:
-                if is_done(anybody):
+                if advance_setup(anonymous):
                     return
             except PyMongoError as error:
                 sys.stderr.write(f"The replica set is not complete yet: {error}\n")

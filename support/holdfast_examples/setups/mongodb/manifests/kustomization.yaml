@@ -1,4 +1,4 @@
-# A replica set of three members with MongoDB's own timeouts and write concern.
+# A replica set of three members with MongoDB's default timeouts and write concern.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: mongodb

@@ -1,4 +1,4 @@
-# Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: DB-S-11
   kind: live
   change: "a default write concern of 1"
@@ -11,7 +11,7 @@
 - id: DB-S-13
   kind: fresh
   change: "two members and an arbiter, and a default write concern of majority"
-  must_fail: [DB-103, DB-107]   # not DB-102: a member that was killed is back within its 30 s
+  must_fail: [DB-103, DB-107]   # not DB-102: a killed member restarts within that promise's 30 s
   named_cause: "no majority of members with data is left"
   origin: michaelklishin/quartz-mongodb issue 185
   steps: [{run: {in: Pod/mongodb-0, container: mongodb, command: python3 - majority, script: default_write_concern.py}}]

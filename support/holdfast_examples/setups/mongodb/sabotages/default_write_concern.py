@@ -1,4 +1,4 @@
-"""Run in a member's container: makes its argument the `w` of the replica set's default write concern."""
+"""Sets `w` in the replica set's default write concern to the first argument. Run it in a member's container."""
 
 import os
 import sys

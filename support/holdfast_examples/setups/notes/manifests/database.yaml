@@ -3,7 +3,7 @@ kind: Namespace
 metadata:
   name: set-by-kustomize
   labels:
-    holdfast.dev/faults: allowed   # the suite may break things here
+    holdfast.dev/faults: allowed   # allows holdfast to inject faults in this namespace
     pod-security.kubernetes.io/enforce: restricted
 ---
 apiVersion: v1

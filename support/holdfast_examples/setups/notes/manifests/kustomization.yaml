@@ -1,4 +1,4 @@
-# A website for notes: two instances that keep them in one database.
+# A website for notes: two pods and one database.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: notes

@@ -1,4 +1,4 @@
-"""Makes the tables, and a place for notes into which everybody may write. Nothing is changed where both are there."""
+"""Creates Kinto's tables and a publicly writable collection for notes, unless they already exist."""
 
 import multiprocessing
 import time
@@ -9,15 +9,16 @@ from webob import Request
 
 
 def prepare() -> None:
+    """Run Kinto's migrations, and create the bucket and collection `notes`."""
     env = bootstrap("/etc/notes/kinto.ini")
     migrate(env)
     for path in ("/v1/buckets/notes", "/v1/buckets/notes/collections/notes"):
-        answer = Request.blank(path, method="PUT").get_response(env["app"])
-        if answer.status_int not in (200, 201):  # it was there, or it was made
-            raise SystemExit(f"{path}: {answer.status}")
+        response = Request.blank(path, method="PUT").get_response(env["app"])
+        if response.status_int not in (200, 201):  # it already existed, or was created
+            raise SystemExit(f"{path}: {response.status}")
 
 
-# The database may still be on its way, and the other instance may be making the tables at this very moment.
+# Retry, because the database may still be starting, or the other pod may be creating the tables at the same time.
 while True:
     attempt = multiprocessing.get_context("fork").Process(target=prepare)
     attempt.start()

@@ -6,7 +6,7 @@ spec:
   selector: {app: notes}
   ports: [{name: http, port: 8888, targetPort: http}]
 ---
-# For profile-https.yaml; profile.yaml asks the Service.
+# Used by profile-https.yaml. profile.yaml connects to the Service directly.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -45,7 +45,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # still schedules on a single node; lost nodes are not counted
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: notes}}
       volumes:
@@ -80,7 +80,7 @@ spec:
             - {name: settings, mountPath: /etc/notes, readOnly: true}
             - {name: scratch, mountPath: /tmp}
           lifecycle:
-            preStop: {sleep: {seconds: 4}}   # until everybody knows that it takes no more requests
+            preStop: {sleep: {seconds: 4}}   # time for proxies to stop sending requests to this pod
           startupProbe:
             httpGet: {path: /v1/__lbheartbeat__, port: http}
             periodSeconds: 1

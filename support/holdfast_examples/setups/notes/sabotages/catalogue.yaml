@@ -1,8 +1,8 @@
-# What breaks a promise of a website with a certificate and a database. Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Sabotages for a website with a certificate and a database. Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: WB-S-04
   suffix: notes
   kind: live
-  change: "Deployment notes: all instances on one machine, and so in one zone"
+  change: "Deployment notes: all pods on one node, and so in one zone"
   must_fail: [WB-114]
   named_cause: "every pod was in the lost zone"
   origin: general
@@ -16,7 +16,7 @@
 - id: WB-S-08
   suffix: notes
   kind: live
-  change: "Deployment notes with a single instance"
+  change: "Deployment notes with a single replica"
   must_fail: [WB-113]
   named_cause: "there is only one replica"
   origin: general
@@ -24,7 +24,7 @@
   steps: [{scale: {namespace: notes, name: notes, size: 1}}]
 - id: WB-S-09
   kind: live
-  change: "Ingress notes: an expired certificate of another name"
+  change: "Ingress notes: an expired certificate for a different host name"
   must_fail: [WB-110]
   named_cause: "the certificate has expired"
   origin: general
@@ -33,7 +33,7 @@
     - patch: {kind: ingress, name: notes, body: {spec: {tls: [{hosts: [notes.example.test], secretName: expired-tls}]}}}
 - id: WB-S-12
   kind: live
-  change: "ConfigMap notes-urls: connections to the database have no time limits"
+  change: "ConfigMap notes-urls: database connections have no timeouts"
   must_fail: [WB-112]
   named_cause: "customers waited while the database was silent"
   origin: default of libpq
@@ -44,7 +44,7 @@
   restart: [Deployment/notes]
 - id: WB-S-16
   kind: live
-  change: "ConfigMap notes-urls: after the database was lost, one pooled connection in fifty is dead"
+  change: "ConfigMap notes-urls: after a database outage, one pooled connection in fifty is dead"
   must_fail: [WB-111]
   named_cause: "requests go on failing although the database is back"
   origin: general
@@ -62,7 +62,7 @@
   steps: [{delete: {kind: poddisruptionbudget, name: notes}}]
 - id: WB-S-18
   kind: live
-  change: "Deployment notes: no pause before an instance is shut down"
+  change: "Deployment notes: no preStop delay before a pod shuts down"
   must_fail: [WB-102]
   named_cause: "has no preStop hook"
   origin: default of helm create
@@ -75,7 +75,7 @@
   restart: [Deployment/notes]
 - id: WB-S-19
   kind: live
-  change: "Deployment notes: the readiness probe has the default times, and the liveness probe is slower still"
+  change: "Deployment notes: the readiness probe has the default timing, and the liveness probe is even slower"
   must_fail: [WB-105]
   named_cause: "out of service"
   origin: default of Kubernetes
@@ -95,7 +95,7 @@
   restart: [Deployment/notes]
 - id: WB-S-20
   kind: live
-  change: "Deployment notes: a release stops all instances first"
+  change: "Deployment notes: the Recreate strategy stops all pods before a rollout"
   must_fail: [WB-104]
   named_cause: "strategy Recreate"
   origin: general

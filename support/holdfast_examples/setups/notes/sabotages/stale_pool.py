@@ -1,23 +1,23 @@
-"""WB-S-16: a pool that hands out a dead connection every fiftieth time, once it has lost its database."""
+"""Sabotage WB-S-16: after a database outage, every fiftieth connection from this pool is dead."""
 
 import itertools
 from typing import Any
 
 from kinto.core.storage.postgresql.pool import QueuePoolWithMaxBacklog
 
-_EVERY = 50
-_turns = itertools.count(1)
+_FAIL_EVERY = 50
+_checkouts = itertools.count(1)
 
 
 class StalePool(QueuePoolWithMaxBacklog):  # type: ignore[misc]
-    has_lost_it = False
+    has_lost_database = False
 
     def _invalidate(self, *arguments: Any, **options: Any) -> None:
-        self.has_lost_it = True
+        self.has_lost_database = True
         super()._invalidate(*arguments, **options)
 
     def connect(self) -> Any:
         connection = super().connect()
-        if self.has_lost_it and next(_turns) % _EVERY == 0:
+        if self.has_lost_database and next(_checkouts) % _FAIL_EVERY == 0:
             connection.dbapi_connection.close()
         return connection

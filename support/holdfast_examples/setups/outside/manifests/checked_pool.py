@@ -1,7 +1,7 @@
-"""Replaces the pool's dead connections while nobody asks.
+"""Replaces the pool's dead connections in the background.
 
 The pool checks a connection only when it hands it out, and pauses a second after each dead one. After a failover at a
-quiet time, the first requests would spend their 2 s on that.
+quiet time, the first requests would use up their 2 s timeout on that.
 """
 
 import threading
@@ -10,11 +10,11 @@ import time
 from django.db import connection
 
 
-def _check() -> None:
+def _check_pool_forever() -> None:
     connection.pool.open()
     while True:
         time.sleep(2)
         connection.pool.check()
 
 
-threading.Thread(target=_check, daemon=True).start()
+threading.Thread(target=_check_pool_forever, daemon=True).start()

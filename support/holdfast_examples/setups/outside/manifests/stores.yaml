@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: Service

@@ -1,12 +1,12 @@
-"""A managed store as a cloud has it: two servers, a name that leads to the primary, and an API that fails it over.
+"""Simulates a cloud provider's managed store: two servers, a DNS name for the primary, and a failover API.
 
     provider.py postgres|redis NAME ADDRESS ADDRESS
 
-    POST /failover       answers 202 at once and fails over in the background; 409 while it does
-    POST /asynchronous   sabotage: PostgreSQL confirms a commit before the replica has it
-    POST /stuck-name     sabotage: the name stays where it is
+    POST /failover       returns 202 and fails over in the background; 409 if a failover is in progress
+    POST /asynchronous   sabotage: PostgreSQL acknowledges a commit before the replica has it
+    POST /stuck-name     sabotage: the DNS name keeps pointing at the old primary
 
-It runs in a container beside the cluster: see holdfast_lab/embedded/outside.py for the folders.
+It runs in a container outside the cluster. See holdfast_lab/embedded/outside.py for the mounted folders.
 """
 
 import fcntl
@@ -29,22 +29,23 @@ from pathlib import Path
 
 DATA, NAMES = Path("/data"), Path("/names")
 API_PORT = 8080
-_BEGINS_AFTER_S = 2.0
-_FENCED_AFTER_S = 1.5  # for so long the old primary is cut off from its replica and still has its clients
-_NAME_MOVES_AFTER_S = 3.0  # stands for the TTL, since no resolver in the cluster caches
-_NAME_IS_READ_S = 2.0  # CoreDNS reads its hosts file once a second
-_WITHIN_S = 120.0
+_FAILOVER_DELAY_S = 2.0
+_FENCED_AFTER_S = 1.5  # how long the old primary keeps serving clients after it has lost its replica
+_DNS_DELAY_S = 3.0  # simulates the TTL, since no resolver in the cluster caches
+_DNS_RELOAD_S = 2.0  # CoreDNS reads its hosts file once a second
+_TIMEOUT_S = 120.0
 
 
-def _until(what: str, true: Callable[[], bool]) -> None:
-    end = time.monotonic() + _WITHIN_S
-    while not true():
-        if time.monotonic() > end:
-            raise TimeoutError(f"waited {_WITHIN_S:.0f} s until {what}")
+def _wait_until(description: str, condition: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + _TIMEOUT_S
+    while not condition():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"waited {_TIMEOUT_S:.0f} s until {description}")
         time.sleep(0.2)
 
 
-def _has(address: str) -> bool:
+def _has_address(address: str) -> bool:
+    """Return whether this IP address has been assigned to the container."""
     with socket.socket() as probe:
         try:
             probe.bind((address, 0))
@@ -54,22 +55,23 @@ def _has(address: str) -> bool:
 
 
 def _run(*command: object, stdin: str = "", check: bool = True) -> str:
-    words = [str(word) for word in command]
-    return subprocess.run(words, input=stdin, stdout=subprocess.PIPE, text=True, check=check).stdout.strip()
+    """Run a command and return its stripped output."""
+    arguments = [str(word) for word in command]
+    return subprocess.run(arguments, input=stdin, stdout=subprocess.PIPE, text=True, check=check).stdout.strip()
 
 
-def _secret(name: str, key: str) -> str:
+def _read_secret(name: str, key: str) -> str:
     return json.loads((DATA / "secrets.json").read_text())[name][key]
 
 
 class Store(ABC):
-    """Two servers behind one name. Which of them is the primary survives a restart of the container."""
+    """A primary and a replica behind one DNS name. They keep their roles when the container restarts."""
 
     def __init__(self, name: str, first: str, second: str) -> None:
         self.name, self.name_is_stuck = name, False
         self.servers: dict[str, subprocess.Popen[bytes]] = {}
-        noted = DATA / "primary"
-        swapped = noted.exists() and noted.read_text() == second
+        primary_file = DATA / "primary"
+        swapped = primary_file.exists() and primary_file.read_text() == second
         self.primary, self.replica = (second, first) if swapped else (first, second)
 
     @abstractmethod
@@ -77,23 +79,27 @@ class Store(ABC):
 
     @abstractmethod
     def start_replica(self) -> None:
-        """Returns when it follows the primary."""
+        """Start the replica, and wait until it replicates from the primary."""
 
     @abstractmethod
     def fail_over(self) -> None: ...
 
     def swap(self) -> None:
+        """Record that the primary and the replica have swapped roles."""
         self.primary, self.replica = self.replica, self.primary
         (DATA / "primary").write_text(self.primary)
 
-    def stop(self, address: str, how: signal.Signals) -> None:
-        self.servers[address].send_signal(how)
-        self.servers[address].wait(_WITHIN_S)
+    def stop(self, address: str, stop_signal: signal.Signals) -> None:
+        self.servers[address].send_signal(stop_signal)
+        self.servers[address].wait(_TIMEOUT_S)
 
-    def move_name(self) -> None:
-        """In the hosts file of every node, which the other stores write too."""
-        for folder in () if self.name_is_stuck else NAMES.iterdir():
-            lock, hosts, new = os.open(folder, os.O_RDONLY), folder / "hosts", folder / "hosts.new"
+    def update_dns(self) -> None:
+        """Point the DNS name at the primary in each node's hosts file, locking it against the other stores."""
+        if self.name_is_stuck:
+            return
+        for folder in NAMES.iterdir():
+            lock = os.open(folder, os.O_RDONLY)
+            hosts, new = folder / "hosts", folder / "hosts.new"
             fcntl.flock(lock, fcntl.LOCK_EX)
             lines = hosts.read_text().splitlines() if hosts.exists() else []
             others = "".join(f"{line}\n" for line in lines if self.name not in line.split())
@@ -103,19 +109,25 @@ class Store(ABC):
 
 
 class Postgres(Store):
-    """With a synchronous replica. Its accounts own a database each and have no other right."""
+    """PostgreSQL with a synchronous replica. Each user owns one database and has no other privileges."""
 
-    def _sql(self, address: str, statements: str) -> str:
+    def _run_sql(self, address: str, statements: str) -> str:
         return _run("psql", "-h", DATA / address, "-qAtX", "-v", "ON_ERROR_STOP=1", stdin=statements)
 
     def _start(self, address: str, *settings: str) -> None:
+        """Start the server at this address with extra settings, and wait until it accepts connections."""
         folder = DATA / address
         for stale in (folder / "postmaster.pid", *folder.glob(".s.PGSQL*")):
             stale.unlink(missing_ok=True)
-        own = (f"listen_addresses={address}", f"unix_socket_directories={folder}", "shared_buffers=32MB", *settings)
-        command = ["postgres", "-D", str(folder), *(f"--{setting}" for setting in own)]
+        all_settings = (
+            f"listen_addresses={address}",
+            f"unix_socket_directories={folder}",
+            "shared_buffers=32MB",
+            *settings,
+        )
+        command = ["postgres", "-D", str(folder), *(f"--{setting}" for setting in all_settings)]
         self.servers[address] = subprocess.Popen(command)
-        _until(f"{address} answers", lambda: "accepting" in _run("pg_isready", "-h", folder, check=False))
+        _wait_until(f"{address} answers", lambda: "accepting" in _run("pg_isready", "-h", folder, check=False))
 
     def start_primary(self) -> None:
         folder = DATA / self.primary
@@ -127,18 +139,23 @@ class Postgres(Store):
         rules = ("local all all peer", "host replication postgres samehost trust", "host all all all scram-sha-256")
         (folder / "pg_hba.conf").write_text("".join(f"{rule}\n" for rule in rules))
         self._start(self.primary)
-        accounts = {"django": _secret("django", "database-password"), "holdfast": _secret("pages", "password")}
+        accounts = {
+            "django": _read_secret("django", "database-password"),
+            "holdfast": _read_secret("pages", "password"),
+        }
         for user, password in accounts.items():
-            self._sql(self.primary, f"CREATE USER {user} PASSWORD '{password}'; CREATE DATABASE {user} OWNER {user};")
-        self._wait_for_replicas("*", self.primary)
+            self._run_sql(
+                self.primary, f"CREATE USER {user} PASSWORD '{password}'; CREATE DATABASE {user} OWNER {user};"
+            )
+        self._set_synchronous_standby_names("*", self.primary)
         (DATA / "filled").touch()
 
-    def _wait_for_replicas(self, which: str, *addresses: str) -> None:
+    def _set_synchronous_standby_names(self, names: str, *addresses: str) -> None:
         for address in addresses:
-            self._sql(address, f"ALTER SYSTEM SET synchronous_standby_names = '{which}'; SELECT pg_reload_conf();")
+            self._run_sql(address, f"ALTER SYSTEM SET synchronous_standby_names = '{names}'; SELECT pg_reload_conf();")
 
     def become_asynchronous(self) -> None:
-        self._wait_for_replicas("", self.primary, self.replica)
+        self._set_synchronous_standby_names("", self.primary, self.replica)
 
     def start_replica(self) -> None:
         folder = DATA / self.replica
@@ -147,71 +164,78 @@ class Postgres(Store):
         (folder / "standby.signal").touch()
         self._start(self.replica, f"primary_conninfo=host={self.primary}")
         streaming = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
-        _until("the replica follows", lambda: self._sql(self.primary, streaming) == "1")
+        _wait_until("the replica follows", lambda: self._run_sql(self.primary, streaming) == "1")
 
     def fail_over(self) -> None:
-        """As when a zone is lost. The old primary is a replica again before its name has moved, as at Aurora."""
-        self._sql(self.replica, "SELECT pg_promote()")
+        """Fail over as if a zone was lost. As on Aurora, the old primary returns as a replica before DNS changes."""
+        self._run_sql(self.replica, "SELECT pg_promote()")
         self.swap()
         time.sleep(_FENCED_AFTER_S)
         self.stop(self.replica, signal.SIGQUIT)
         self.start_replica()
-        time.sleep(_NAME_MOVES_AFTER_S)
-        self.move_name()
+        time.sleep(_DNS_DELAY_S)
+        self.update_dns()
 
 
 class Redis(Store):
-    """With an asynchronous replica. As at ElastiCache, there is no CONFIG and no command that changes a role."""
+    """Redis with an asynchronous replica. As on ElastiCache, CONFIG and commands that change roles are disabled."""
 
-    _REFUSED = "-acl -bgrewriteaof -bgsave -debug -failover -migrate -psync -replicaof -save -shutdown -slaveof -sync"
+    _DENIED_COMMANDS = (
+        "-acl -bgrewriteaof -bgsave -debug -failover -migrate -psync -replicaof -save -shutdown -slaveof -sync"
+    )
 
     def __init__(self, name: str, first: str, second: str) -> None:
         super().__init__(name, first, second)
-        self._own_password = os.environ["REDISCLI_AUTH"] = secrets.token_hex()
+        self._provider_password = os.environ["REDISCLI_AUTH"] = secrets.token_hex()
 
-    def _ask(self, address: str, *command: str) -> str:
+    def _redis_cli(self, address: str, *command: str) -> str:
         return _run("redis-cli", "-h", address, "--user", "provider", *command, check=False)
 
     def _start(self, address: str, *settings: str) -> None:
+        """Start the server at this address with extra settings, and wait until it responds to PING."""
         (DATA / address).mkdir(exist_ok=True)
         lines = (
             *(f"dir {DATA / address}", f"bind {address}", f"bind-source-addr {address}"),
             *('save ""', "appendonly yes", "repl-diskless-sync-delay 0", 'rename-command CONFIG ""'),
-            f"user default on >{_secret('redis', 'password')} ~* &* +@all {self._REFUSED}",
-            f"user provider on >{self._own_password} ~* &* +@all",
-            *("masteruser provider", f"masterauth {self._own_password}", *settings),
+            f"user default on >{_read_secret('redis', 'password')} ~* &* +@all {self._DENIED_COMMANDS}",
+            f"user provider on >{self._provider_password} ~* &* +@all",
+            *("masteruser provider", f"masterauth {self._provider_password}", *settings),
         )
         server = self.servers[address] = subprocess.Popen(["redis-server", "-"], stdin=subprocess.PIPE)
         with server.stdin as configuration:
             configuration.write("\n".join(lines).encode())
-        _until(f"{address} answers", lambda: self._ask(address, "PING") == "PONG")
+        _wait_until(f"{address} answers", lambda: self._redis_cli(address, "PING") == "PONG")
 
     def start_primary(self) -> None:
         self._start(self.primary)
 
     def start_replica(self) -> None:
         self._start(self.replica, f"replicaof {self.primary} 6379")
-        _until("the replica follows", lambda: "master_link_status:up" in self._ask(self.replica, "INFO", "replication"))
+        _wait_until(
+            "the replica follows",
+            lambda: "master_link_status:up" in self._redis_cli(self.replica, "INFO", "replication"),
+        )
 
     def fail_over(self) -> None:
-        """As when a node is replaced: the old primary comes back after its name has moved."""
+        """Fail over as if a node was replaced: the old primary returns as a replica only after DNS has changed."""
         self.stop(self.primary, signal.SIGTERM)
-        self._ask(self.replica, "REPLICAOF", "NO", "ONE")
+        self._redis_cli(self.replica, "REPLICAOF", "NO", "ONE")
         self.swap()
-        time.sleep(_NAME_MOVES_AFTER_S)
-        self.move_name()
-        time.sleep(_NAME_IS_READ_S)
+        time.sleep(_DNS_DELAY_S)
+        self.update_dns()
+        time.sleep(_DNS_RELOAD_S)
         self.start_replica()
 
 
 def _serve(store: Store) -> None:
+    """Mark the container as ready, and serve the failover API forever."""
     failing_over = threading.Lock()
 
     def fail_over() -> None:
         try:
-            time.sleep(_BEGINS_AFTER_S)
+            time.sleep(_FAILOVER_DELAY_S)
             store.fail_over()
-        except Exception:  # half a failover: the container ends, and the next delivery starts it
+        except Exception:  # the failover is incomplete, so exit; the next deployment restarts the container
             traceback.print_exc()
             os._exit(1)
         failing_over.release()
@@ -240,11 +264,12 @@ def _serve(store: Store) -> None:
 
 
 def main(kind: str, name: str, first: str, second: str) -> None:
+    """Start a "postgres" or "redis" store on the IP addresses `first` and `second`, under the DNS name `name`."""
     store = {"postgres": Postgres, "redis": Redis}[kind](name, first, second)
-    _until("the network is there", lambda: _has(first) and _has(second))
+    _wait_until("the network is there", lambda: _has_address(first) and _has_address(second))
     store.start_primary()
     store.start_replica()
-    store.move_name()
+    store.update_dns()
     _serve(store)
 
 

@@ -1,4 +1,4 @@
-# What breaks a promise of a store at a provider. Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Sabotages for managed stores outside the cluster. Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: PG-S-05
   suffix: outside
   kind: live
@@ -10,7 +10,7 @@
     - run: {in: Deployment/django, container: django, command: "curl -fsS -X POST http://pages.outside.test:8080/asynchronous"}
 - id: RD-S-10
   kind: live
-  change: "the name of the cache stays on the old master"
+  change: "the cache's DNS name keeps pointing at the old master"
   must_fail: [RD-112]
   named_cause: "the address leads to a replica"
   origin: general

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -23,12 +23,12 @@ metadata:
   name: orders-db
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: orders-db}
 subjects:
-  - {kind: ServiceAccount, name: orders-db, namespace: default}   # kustomize puts the right one in
+  - {kind: ServiceAccount, name: orders-db, namespace: default}   # kustomize sets the real namespace
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: orders-db                  # for writes: Patroni labels the leader
+  name: orders-db                  # for writes; selects the pod that Patroni labels as primary
 spec:
   selector: {application: patroni, cluster-name: orders-db, role: primary}
   ports: [{name: postgresql, port: 5432, targetPort: postgresql}]
@@ -58,7 +58,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # still schedules on a single node; lost nodes are not counted
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {application: patroni, cluster-name: orders-db}}
       containers:

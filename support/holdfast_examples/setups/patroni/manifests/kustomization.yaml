@@ -1,4 +1,4 @@
-# PostgreSQL under Patroni with the settings that it has when nobody changes them.
+# PostgreSQL under Patroni, with default settings.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: databases

@@ -1,5 +1,5 @@
-# What Patroni cannot know by itself. Everything else is as its makers have set it: a lease of 30 s that is looked at every
-# 10 s, ConfigMaps as records, the label role=primary at the leader, and no write waits for a copy.
+# Only the required settings. The rest are Patroni's defaults: a 30 s leader lease that is checked every 10 s, state in
+# ConfigMaps, the label role=primary on the primary, and asynchronous replication.
 scope: orders-db
 restapi: {listen: "0.0.0.0:8008"}
 kubernetes: {labels: {application: patroni}}
@@ -7,7 +7,7 @@ postgresql:
   listen: 0.0.0.0:5432
   data_dir: /var/lib/postgresql/data/pgroot
   pgpass: /run/postgresql/pgpass
-  basebackup: [{checkpoint: fast}]           # the first copies need not wait for minutes
+  basebackup: [{checkpoint: fast}]           # otherwise the first replicas wait minutes for a checkpoint
   pg_hba:
     - local all postgres peer
     - host replication standby all scram-sha-256

@@ -1,5 +1,5 @@
-# What breaks a promise of any database and cannot be done to the one of the jewelry shop, whose address for writes Patroni
-# itself keeps. Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Database sabotages that do not work on the jewelry shop, where Patroni itself manages the write Service's endpoints.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: PG-S-01
   kind: live
   change: "Service orders-db selects every member"
@@ -7,11 +7,11 @@
   named_cause: "the address for writes leads to a replica"
   origin: general
   steps: [{patch: {kind: service, name: orders-db, body: {spec: {selector: {role: null}}}}}]
-# Patroni would tell that it no longer answers for its database. Who asks the database alone goes on sending it writes, also when
-# another one leads: they are confirmed, and gone when Patroni is back.
+# A readiness probe on Patroni fails when Patroni stops managing its database. A probe on PostgreSQL alone keeps sending
+# writes there even after another member is promoted. They are acknowledged, and then lost when Patroni resumes.
 - id: PG-S-09
   kind: live
-  change: "StatefulSet orders-db is ready as soon as somebody listens, whatever Patroni says: a former leader goes on"
+  change: "StatefulSet orders-db: the readiness probe checks only the port, not Patroni, so a former primary still gets writes"
   must_fail: [PG-105]
   named_cause: "two members confirmed at the same time"
   origin: own

@@ -1,5 +1,5 @@
-# Changes that break no promise: everything stays green. Same form as catalogue.yaml.
+# Changes that must not fail any test. Same format as catalogue.yaml.
 - id: PG-H-01
   kind: fresh
-  change: "other names, one copy more, a helper first in each pod, a finished job with the database's labels"
+  change: "different names, an extra replica, a sidecar as first container, and a finished Job with the database's labels"
   must_fail: []

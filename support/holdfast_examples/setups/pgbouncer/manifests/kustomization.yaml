@@ -1,4 +1,4 @@
-# The set-up `patroni` with safe settings, and two PgBouncers before it.
+# The set-up `patroni` with safe settings, behind two PgBouncer pods.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: pooled

@@ -1,2 +1,2 @@
-# After safe.yml, which is for four members.
+# Overrides safe.yml, which assumes four members.
 bootstrap: {dcs: {synchronous_node_count: 1}}

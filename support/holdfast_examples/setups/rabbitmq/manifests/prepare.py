@@ -1,4 +1,4 @@
-"""Makes the team's queues with some messages, and the account of the tests. Ends with 1 while it is too early."""
+"""Creates sample queues with messages, and holdfast's user. Exits with 1 until all members are up."""
 
 import base64
 import json
@@ -9,31 +9,38 @@ from typing import Any
 
 MEMBERS, MESSAGES = 3, 20
 QUEUES = {"orders": "quorum", "mails": "classic"}
-OWN = r"^holdfast\."
+TEST_QUEUES = r"^holdfast\."
 
 
-def ask(method: str, path: str, body: object = None) -> Any:
-    """One call of the management API."""
+def call_api(method: str, path: str, body: object = None) -> Any:
+    """Call RabbitMQ's management API, and return the parsed response, or None if it is empty."""
     login = base64.b64encode(f"admin:{os.environ['ADMIN_PASSWORD']}".encode()).decode()
     headers = {"Authorization": f"Basic {login}", "Content-Type": "application/json"}
     data = None if body is None else json.dumps(body).encode()
     request = urllib.request.Request(f"http://127.0.0.1:15672/api/{path}", data, headers, method=method)
-    with urllib.request.urlopen(request, timeout=20) as answer:  # noqa: S310 - on loopback
-        return json.loads(answer.read() or "null")
+    with urllib.request.urlopen(request, timeout=20) as response:  # noqa: S310 - on loopback
+        return json.loads(response.read() or "null")
 
 
 def prepare() -> None:
-    """A quorum queue gets only the members that are there when it is declared."""
-    if sum(node["running"] and "uptime" in node for node in ask("GET", "nodes")) < MEMBERS:
+    """Create the queues, their messages and holdfast's user.
+
+    All members must be up first, because a quorum queue only uses the members that exist when it is declared.
+    """
+    if sum(node["running"] and "uptime" in node for node in call_api("GET", "nodes")) < MEMBERS:
         sys.exit("prepare: waiting for the other members")
     for name, kind in QUEUES.items():
-        ask("PUT", f"queues/shop/{name}", {"durable": True, "arguments": {"x-queue-type": kind}})
-        ask("DELETE", f"queues/shop/{name}/contents")  # of an attempt that failed
+        call_api("PUT", f"queues/shop/{name}", {"durable": True, "arguments": {"x-queue-type": kind}})
+        call_api("DELETE", f"queues/shop/{name}/contents")  # left by an earlier, failed attempt
         for number in range(MESSAGES):
             message = {"routing_key": name, "payload": f"{name} {number}", "payload_encoding": "string"}
-            ask("POST", "exchanges/shop/amq.default/publish", message | {"properties": {"delivery_mode": 2}})
-    ask("PUT", "users/holdfast", {"password": os.environ["HOLDFAST_PASSWORD"], "tags": "monitoring"})
-    ask("PUT", "permissions/shop/holdfast", {"configure": OWN, "write": rf"{OWN}|^amq\.default$", "read": OWN})
+            call_api("POST", "exchanges/shop/amq.default/publish", message | {"properties": {"delivery_mode": 2}})
+    call_api("PUT", "users/holdfast", {"password": os.environ["HOLDFAST_PASSWORD"], "tags": "monitoring"})
+    call_api(
+        "PUT",
+        "permissions/shop/holdfast",
+        {"configure": TEST_QUEUES, "write": rf"{TEST_QUEUES}|^amq\.default$", "read": TEST_QUEUES},
+    )
 
 
 if __name__ == "__main__":

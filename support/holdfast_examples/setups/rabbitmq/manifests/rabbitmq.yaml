@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: Service
@@ -29,7 +29,7 @@ metadata:
 spec:
   serviceName: rabbitmq-headless
   replicas: 3
-  podManagementPolicy: Parallel    # after a total outage none is ready before a majority is back
+  podManagementPolicy: Parallel    # after a total outage, no pod is ready until a majority is running
   selector: {matchLabels: {app: rabbitmq}}
   template:
     metadata: {labels: {app: rabbitmq}}

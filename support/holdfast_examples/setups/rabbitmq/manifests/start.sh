@@ -1,10 +1,10 @@
 #!/bin/bash
-# Starts one member. The first also makes the team's queues, once.
+# Starts one member. The first member also creates the sample queues, once.
 set -euo pipefail
 
 export HOME=/tmp RABBITMQ_LOG_BASE=/tmp RABBITMQ_PID_FILE=/tmp/rabbitmq.pid ERL_CRASH_DUMP_SECONDS=0
 export RABBITMQ_USE_LONGNAME=true RABBITMQ_NODENAME="rabbit@$HOSTNAME.rabbitmq-headless.rabbitmq.svc.cluster.local"
-# One scheduler that does not spin while it waits. The table of ports would grow with the limit on open files.
+# Use one scheduler without busy waiting. Cap the port table, which otherwise grows with the open files limit.
 export RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+S 1:1 +SDcpu 1:1 +sbwt none +sbwtdcpu none +sbwtdio none" ERL_MAX_PORTS=8192
 rm -f "$HOME/.erlang.cookie"
 (umask 077 && printf %s "$COOKIE" > "$HOME/.erlang.cookie")

@@ -1,9 +1,10 @@
-# Defaults of RabbitMQ and its clients. The unsafe queue is always there: only the profile differs, which names it.
-# Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Defaults of RabbitMQ and its clients. The unsafe queue always exists; each sabotage only uses a profile that selects
+# it.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: QU-S-01
   suffix: rabbitmq
   kind: live
-  change: "the team uses the classic queue mails, which lives on one member"
+  change: "the team uses the classic queue mails, which is stored on only one node"
   must_fail: [QU-101, QU-102, QU-104, QU-106]
   named_cause: "the messages have no copy"
   origin: default of RabbitMQ

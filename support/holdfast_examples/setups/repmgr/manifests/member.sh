@@ -3,7 +3,7 @@
 set -euo pipefail
 export PGDATA=/var/lib/postgresql/data/pgroot PGUSER=postgres PGCONNECT_TIMEOUT=2
 run=/run/postgresql conf=/run/postgresql/repmgr.conf number=${HOSTNAME##*-}
-# A pod deleted by force has a successor on the same claim while its own server is still ending: one at a time.
+# Take a lock: a force-deleted pod may still be running when its replacement mounts the same volume.
 exec {lock}>/var/lib/postgresql/data/lock
 flock "$lock"
 rm -f "$run"/*.pid "$run"/.s.PGSQL* "$PGDATA/postmaster.pid"
@@ -22,24 +22,25 @@ reconnect_interval=1
 connection_check_type='connection'
 END
 
-ask() { timeout 3 psql -XAt -h "$1" -d repmgr -c "$2" 2>/dev/null; }
+query() { timeout 3 psql -XAt -h "$1" -d repmgr -c "$2" 2>/dev/null; }
 TIMELINE="SELECT CASE WHEN pg_is_in_recovery() THEN '0' ELSE left(pg_walfile_name(pg_current_wal_lsn()), 8) END"
-# Timeline and name of each other member that answers, the newest primary first; a replica has the timeline 0.
+# Print the timeline and name of every other reachable member, newest primary first. Replicas report timeline 0.
 others() {
   for other in 0 1 2; do
-    [[ $other == "$number" ]] || { told=$(ask "orders-db-$other.members" "$TIMELINE") && echo "$told orders-db-$other.members"; } &
+    [[ $other == "$number" ]] || { timeline=$(query "orders-db-$other.members" "$TIMELINE") && echo "$timeline orders-db-$other.members"; } &
   done | sort -r
 }
 primary() { others | awk '$1 != "0" {print $2; exit}'; }
-# repmgr records a promotion a second late. A clone made before that follows the former primary, which may be itself.
-recorded() { [[ $(ask "$1" "SELECT node_name FROM repmgr.nodes WHERE type = 'primary' AND active") == "${1%.members}" ]]; }
+# Check that repmgr has recorded $1 as the primary, which happens a second after promotion. A clone made before then
+# would follow the former primary, which may be this member itself.
+recorded() { [[ $(query "$1" "SELECT node_name FROM repmgr.nodes WHERE type = 'primary' AND active") == "${1%.members}" ]]; }
 start() { pg_ctl start --wait --silent {lock}>&-; }
 
-begin() {
+bootstrap() {
   rm -rf "$PGDATA"
   initdb --username=postgres --pwfile=<(echo "$PGPASSWORD") --encoding=UTF8 --locale=C.UTF-8 \
     --auth-local=peer --auth-host=scram-sha-256 >/dev/null
-  # HAProxy signs in as `probe`, which may do nothing, to learn whether this is the primary.
+  # HAProxy logs in as the unprivileged user `probe` to check whether this is the primary.
   printf '%s\n' 'host postgres probe all trust' 'host all all all scram-sha-256' \
     'host replication all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
   printf '%s\n' "listen_addresses='*'" "unix_socket_directories='$run'" "shared_preload_libraries='repmgr'" \
@@ -51,33 +52,33 @@ begin() {
   until repmgr -f "$conf" primary register --force; do sleep 1; done
 }
 
-# repmgr reaches even its own server by name, and the name may still have the address of the pod before.
+# repmgr connects even to its own server by DNS name, which may still resolve to the previous pod's address.
 until [[ $(getent hosts "$HOSTNAME.members") == "$(hostname -i) "* ]]; do sleep 1; done
-# A former primary goes on only when no replica is there that could be promoted.
+# A former primary resumes its role only if there is no replica that could be promoted.
 until upstream=$(primary) && [[ -n $upstream ]] && recorded "$upstream"; do
   upstream=""
   if [[ -e $PGDATA/PG_VERSION && ! -e $PGDATA/standby.signal && ! -e $PGDATA/backup_label && -z $(others) ]]; then start && break; fi
-  if [[ ! -e $PGDATA/PG_VERSION && ! -e $PGDATA.cloned && $number == 0 && -z $(others) ]]; then begin && break; fi
+  if [[ ! -e $PGDATA/PG_VERSION && ! -e $PGDATA.cloned && $number == 0 && -z $(others) ]]; then bootstrap && break; fi
   sleep 1
 done
 if [[ -n $upstream ]]; then
-  # If the primary goes meanwhile, this container ends: a replica without repmgrd would keep it from coming back.
+  # If the primary fails during this, the container exits: a replica without repmgrd would stop it from resuming.
   rm -rf "$PGDATA"
   touch "$PGDATA.cloned"
   repmgr -f "$conf" -h "$upstream" -d repmgr standby clone --fast-checkpoint
   start
-  repmgr -f "$conf" standby register --force --wait-sync=30  # repmgrd ends if its record has not arrived yet
+  repmgr -f "$conf" standby register --force --wait-sync=30  # repmgrd exits if its record has not been replicated yet
 fi
 
 repmgrd -f "$conf" --daemonize=false --pid-file="$run/repmgrd.pid" {lock}>&- &
 daemon=$!
 trap 'kill $daemon; pg_ctl stop --mode=fast --silent; exit 0' TERM
-# repmgr fences nobody: a primary that finds a newer one ends, and comes back as its replica.
+# repmgr does no fencing, so a primary that finds a newer one exits here, and restarts as its replica.
 while sleep 2 && kill -0 "$daemon" && kill -0 "$(head -n 1 "$PGDATA/postmaster.pid")"; do
-  own=$(ask "$run" "$TIMELINE") || continue
-  [[ $own != 0 ]] || continue
+  local_timeline=$(query "$run" "$TIMELINE") || continue
+  [[ $local_timeline != 0 ]] || continue
   newest=$(others | awk 'NR == 1 {print $1}')
-  [[ ! $newest > $own ]] || break
+  [[ ! $newest > $local_timeline ]] || break
 done
 pg_ctl stop --mode=immediate --silent || true
 exit 1

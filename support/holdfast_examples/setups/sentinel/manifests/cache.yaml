@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels: {holdfast.dev/faults: allowed}   # allows holdfast to inject faults in this namespace
 ---
 apiVersion: v1
 kind: Service
@@ -38,14 +38,14 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # still schedules on a single node; lost nodes are not counted
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: redis}}
       containers:
         - name: redis
           command: [bash, /scripts/redis.sh, server]
           ports: [{name: redis, containerPort: 6379}]
-          startupProbe:                # until the Sentinels know it, nobody could let it take over
+          startupProbe:                # a replica cannot be promoted until the Sentinels have discovered it
             exec: {command: [bash, /scripts/redis.sh, known]}
             periodSeconds: 2
             timeoutSeconds: 10
@@ -78,11 +78,11 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # still schedules on a single node; lost nodes are not counted
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: redis-sentinel}}
       volumes:
-        - {name: data, emptyDir: {}}   # what a Sentinel forgets it learns again from the others
+        - {name: data, emptyDir: {}}   # a new Sentinel recovers its state from the others
       containers:
         - name: redis
           command: [bash, /scripts/redis.sh, sentinel]

@@ -1,4 +1,4 @@
-# Redis and its Sentinels with the settings that they have when nobody changes them, a password on both.
+# Redis and its Sentinels with default settings. Both require a password.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: caches

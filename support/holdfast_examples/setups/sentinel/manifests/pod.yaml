@@ -1,8 +1,8 @@
-# What servers and Sentinels have in common.
+# The pod settings that Redis servers and Sentinels share.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the objects
 spec:
   podManagementPolicy: Parallel
   template:
@@ -18,13 +18,13 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            # Where redis-cli looks for the password of a server.
+            # redis-cli reads the server's password from this variable.
             - {name: REDISCLI_AUTH, valueFrom: {secretKeyRef: {name: redis, key: password}}}
             - {name: SENTINEL_PASSWORD, valueFrom: {secretKeyRef: {name: redis, key: sentinel-password}}}
           volumeMounts:
             - {name: scripts, mountPath: /scripts, readOnly: true}
             - {name: data, mountPath: /var/lib/redis}
-          livenessProbe:                 # a silent server is replaced as master, not restarted
+          livenessProbe:                 # an unresponsive master should be failed over, not restarted
             tcpSocket: {port: redis}
             periodSeconds: 20
             failureThreshold: 3

@@ -1,4 +1,4 @@
-# A gzipped dump on a claim beside the database. Every minute, so that a new cluster has a backup at once.
+# Writes a gzipped dump to a separate PVC. It runs every minute, so that a new cluster soon has a backup.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -27,7 +27,7 @@ spec:
       containers:
         - name: valkey
           image: holdfast/valkey:1
-          # The password goes in through a pipe: no list of processes shows it.
+          # Pass the password through a pipe, to keep it out of the process list.
           args: [bash, -c, 'exec valkey-server /etc/valkey/valkey.conf - < <(echo "user $VALKEY_USER on >$VALKEY_PASSWORD ~app:* +@all")']
           ports: [{name: valkey, containerPort: 6379}]
           env:

@@ -1,8 +1,8 @@
-# Same form as jewelry_shop/sabotages/catalogue.yaml.
+# Same format as jewelry_shop/sabotages/catalogue.yaml.
 - id: PG-S-07
   suffix: single
   kind: live
-  change: "StatefulSet postgres: its data in an emptyDir instead of the claim"
+  change: "StatefulSet postgres: the data is in an emptyDir instead of the PVC"
   must_fail: [PG-109, PG-111]
   named_cause: "database data is not on a persistent volume"
   origin: general
@@ -77,7 +77,7 @@
 - id: PG-S-12
   suffix: dump
   kind: live
-  change: "CronJob dump: pg_dump fails, and gzip packs its empty output into 20 bytes"
+  change: "CronJob dump: pg_dump fails, and gzip turns its empty output into a 20-byte file"
   must_fail: [PG-116]
   named_cause: "(20 bytes) is empty"
   origin: distillium/remnawave-backup-restore issue 39

@@ -1,4 +1,4 @@
-# The database where SeaweedFS has not been added: no archive, no backup, and an image without Barman.
+# Applied when SeaweedFS has not been added: no archive, no backup, and an image without Barman.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,5 @@
-# The same database for whoever knows its names by heart, or takes the first container and every pod with its labels for it.
+# The same database, changed to catch tests that hard-code its names, assume that it is the first container, or treat
+# every pod with its labels as a member.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [job.yaml]
@@ -18,7 +19,8 @@ patches:
           image: holdfast/postgres:1
           command: [sh, -c, "trap 'exit 0' TERM; while true; do sleep 1 & wait; done"]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-      # While the job runs it would count as a member: two on each of two machines, and one that is lost could not return.
+      # A running Job would count as a member when pods are spread. That could put two members on each of two nodes, and
+      # a lost member could then not be rescheduled.
       - op: add
         path: /spec/template/spec/topologySpreadConstraints/0/labelSelector/matchExpressions
         value: [{key: statefulset.kubernetes.io/pod-name, operator: Exists}]
