@@ -1,6 +1,7 @@
-"""Makes clusters, delivers the examples to them, and sabotages these.
+"""The lab: creates local clusters, deploys the example systems to them, and sabotages those systems.
 
-The lab uses the library, which finds it through `holdfast.clusters.lab`. Every command loads this module and `plugin`.
+The lab imports the library, which discovers it through `holdfast.clusters.lab`. Every command loads this module and
+`plugin`.
 """
 
 from __future__ import annotations
@@ -14,17 +15,17 @@ EMBEDDED = "embedded"
 METRICS_SERVER = "metrics-server"
 # The optional programs that `holdfast up --add` takes, each with the tag of the scenarios that need it.
 ADDABLE = {METRICS_SERVER: "needs.metrics", "jaeger": "needs.traces", "dapr": "needs.own.dapr"}
-ADDABLE["seaweedfs"] = ""  # only by its name: it changes how the set-up `cnpg` fails over
-# Annotation of an example's namespace: the optional programs that it was delivered without, with commas.
+ADDABLE["seaweedfs"] = ""  # never added automatically, because it changes how the set-up `cnpg` fails over
+# Annotation on an example's namespace: a comma-separated list of the optional programs that it was deployed without.
 WITHOUT = "holdfast.dev/without"
 
 
 def kubeconfigs() -> dict[str, Path]:
-    """Maps each platform to its kubeconfig, in the order in which `up` prefers them."""
+    """Return the kubeconfig path of each local platform, in the order in which `holdfast up` prefers them."""
     state = state_dir()
     return {"k3d": state / "k3d-kubeconfig", "kind": state / "kind-kubeconfig", EMBEDDED: state / "kubeconfig"}
 
 
 def why_absent(program: str) -> str:
-    """Gives the reason for skipping a scenario on a cluster of the lab that lacks an optional program."""
+    """Return the skip reason for a scenario that needs an optional program that the local cluster does not have."""
     return why_unavailable(program) or f"needs {program}, which is not installed: `holdfast up --add {program}` adds it"

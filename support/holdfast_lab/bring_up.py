@@ -1,4 +1,4 @@
-"""Brings up a cluster with those of the wanted systems whose programs can be had."""
+"""Starts a local cluster and deploys example systems to it, except those that need an unavailable program."""
 
 from __future__ import annotations
 
@@ -14,47 +14,53 @@ from holdfast_lab.systems import ExampleSystem
 
 
 def up(
-    wanted: Callable[[], Sequence[ExampleSystem]],
+    get_systems: Callable[[], Sequence[ExampleSystem]],
     nodes: int,
     platform: LabProvider,
     steps: Steps,
-    meanwhile: Callable[[], object] = tuple,
+    background_task: Callable[[], object] = tuple,
 ) -> None:
-    """Bring the cluster up with the systems that can be had. Raises Refusal.
+    """Start the cluster and deploy the systems whose required programs are available. Raises Refusal on failure.
 
-    `wanted` is asked twice: a cluster that was off could not tell what is delivered there. `meanwhile` runs while
-    the systems start.
+    `get_systems` is called again once the cluster is up, because its result may depend on what is already deployed
+    there. `background_task` runs in another thread while the systems start.
     """
-    platform.up(nodes, lambda: delivery.archives(deliverable(wanted(), steps), steps))
-    with ThreadPoolExecutor(max_workers=1) as beside:
-        other = beside.submit(meanwhile)
-        delivery.deliver_all(deliverable(wanted(), steps), platform, steps)
-    other.result()
+    platform.up(nodes, lambda: delivery.archives(deliverable(get_systems(), steps), steps))
+    with ThreadPoolExecutor(max_workers=1) as pool:
+        background = pool.submit(background_task)
+        delivery.deliver_all(deliverable(get_systems(), steps), platform, steps)
+    background.result()
 
 
 def can_add() -> bool:
-    """Whether optional programs can be installed. Without root `up` refuses, and must not compile first."""
+    """Return whether optional programs can be installed, which requires root.
+
+    Without root, `holdfast up` fails anyway, so it should not spend time compiling first.
+    """
     return os.geteuid() == 0
 
 
 def add(names: Sequence[str], steps: Steps) -> None:
-    """Builds optional programs for the next `up`."""
+    """Build optional programs, such as metrics-server, for the next `up` to install. Does nothing without root."""
     if can_add():
         optional.add(names, steps)
 
 
-def deliverable(wanted: Sequence[ExampleSystem], steps: Steps) -> Sequence[ExampleSystem]:
-    """All but those that consist of an optional program that cannot be had. Raises Refusal when none is left."""
-    for system in wanted:
+def deliverable(requested: Sequence[ExampleSystem], steps: Steps) -> Sequence[ExampleSystem]:
+    """Build the programs that the systems require, and return the systems whose programs are all available.
+
+    Raises Refusal if none of the requested systems can be deployed.
+    """
+    for system in requested:
         for name in system.consists_of:
-            if not unavailable_part(system):  # else minutes of compiling would be in vain
+            if not unavailable_part(system):  # do not compile for minutes if the system cannot be deployed anyway
                 optional.add([name], steps)
-    left = [one for one in wanted if not unavailable_part(one)]
-    if wanted and not left:
-        raise optional.refusal_for(unavailable_part(wanted[0]))
-    return left
+    deployable = [system for system in requested if not unavailable_part(system)]
+    if requested and not deployable:
+        raise optional.refusal_for(unavailable_part(requested[0]))
+    return deployable
 
 
 def unavailable_part(system: ExampleSystem) -> str:
-    """The optional program without which a system cannot be delivered in this run; empty if there is none."""
+    """Return the name of a program that the system requires but that could not be built in this run, or "" if none."""
     return next(filter(unavailable, system.consists_of), "")

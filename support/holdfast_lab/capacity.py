@@ -1,4 +1,4 @@
-"""Saves host capacity: during faults, load and scaling, all other example systems are scaled to zero."""
+"""Frees host resources for fault, load and scaling scenarios by scaling all other example systems to zero."""
 
 from __future__ import annotations
 
@@ -19,21 +19,28 @@ class SystemScheduler(Scheduler):
     platform: LabProvider
     steps: Steps = field(default_factory=Steps)
     everybody: Sequence[ExampleSystem] = field(default_factory=lambda: systems.named(systems.ALL))
-    _namespaces: Sequence[str] = ()  # of the systems that are running
-    _taken: set[str] = field(default_factory=set)  # names of those that it has scaled to zero
+    _active_namespaces: Sequence[str] = ()
+    _scaled_down_names: set[str] = field(default_factory=set)
 
     def make_for(self, *namespaces: str) -> None:
-        """Scales the systems of these namespaces up and all others to zero. Raises Refusal unless they get Ready."""
-        if namespaces == self._namespaces:
+        """Scale up the systems in these namespaces, and scale all others to zero.
+
+        Raises Refusal if they do not become ready.
+        """
+        if namespaces == self._active_namespaces:
             return
-        self._namespaces = namespaces
-        here = [one for one in self.everybody if one.namespace in namespaces]
-        others = delivery.awake([one for one in self.everybody if one not in here], self.platform)
-        self._taken |= {one.name for one in others}  # first: a signal may come midway
+        self._active_namespaces = namespaces
+        under_test = [system for system in self.everybody if system.namespace in namespaces]
+        others = delivery.awake([system for system in self.everybody if system not in under_test], self.platform)
+        self._scaled_down_names |= {
+            system.name for system in others
+        }  # record them first, in case a signal interrupts the scaling
         delivery.put_to_sleep(others, self.platform, self.steps)
-        delivery.wake(here, self.platform, self.steps)
+        delivery.wake(under_test, self.platform, self.steps)
 
     def give_back(self) -> None:
-        """Scales up again what it has scaled down."""
-        delivery.wake([one for one in self.everybody if one.name in self._taken], self.platform, self.steps)
-        self._namespaces, self._taken = (), set()
+        """Scale up every system that this scheduler has scaled to zero."""
+        delivery.wake(
+            [system for system in self.everybody if system.name in self._scaled_down_names], self.platform, self.steps
+        )
+        self._active_namespaces, self._scaled_down_names = (), set()

@@ -20,85 +20,95 @@ from holdfast_lab.provider import LabProvider
 
 
 def up(options: Namespace) -> int:
-    asked = options.system or ("" if options.setups else default_example())
-    setups = [one for one in _setups(options) if one.name in options.setups or not one.only_by_name]
-    wanted = [*(systems.named(asked) if asked else ()), *setups]
+    """Run `holdfast up`: start the local cluster and deploy the requested systems. Return the exit code."""
+    system_name = options.system
+    if not system_name and not options.setups:
+        system_name = default_example()
+    setups = [setup for setup in _requested_setups(options) if setup.name in options.setups or not setup.only_by_name]
+    examples = systems.named(system_name) if system_name else []
+    requested = [*examples, *setups]
     platform, steps = own_platform(), Steps()
     if notice := elsewhere(platform):
         steps.say(notice)
     with reservation.reserved_for(reservation.UP, steps.say):
         bring_up.add(options.add, steps)
-        bring_up.up(lambda: wanted, options.nodes, platform, steps)
+        bring_up.up(lambda: requested, options.nodes, platform, steps)
     if not notice and (notice := elsewhere(platform)):
         steps.say(notice)
-    for name in filter(unavailable, optional.NAMES):  # it was asked for by name
+    for name in filter(unavailable, optional.NAMES):  # the user requested it explicitly, so this is an error
         raise optional.refusal_for(name)
     return ExitCode.OK
 
 
 def down(options: Namespace) -> int:
+    """Run `holdfast down`: remove the local cluster, or only the set-ups given with `--with`. Return the exit code."""
     platform, steps = own_platform(), Steps()
     if not options.setups:
         platform.down(purge=options.purge)
         return ExitCode.OK
-    unwanted = _setups(options)
+    setups = _requested_setups(options)
     with reservation.reserved_for("holdfast down", steps.say):
-        for setup in unwanted:
+        for setup in setups:
             with steps.step(f"removing {setup.name}", usually_s=20):
                 delivery.remove(setup, platform)
     return ExitCode.OK
 
 
 def load(options: Namespace) -> int:
+    """Run `holdfast load`: import an image archive into the embedded cluster. Return the exit code."""
     user_images.load(options.file, EmbeddedProvider())
     return ExitCode.OK
 
 
 def run_kubectl(options: Namespace) -> int:
-    """Replaces this process with kubectl for the chosen cluster."""
+    """Run `holdfast kubectl`: replace this process with kubectl, pointed at the selected cluster."""
     arguments = options.arguments
-    before_command = itertools.takewhile(lambda word: word != "--", arguments)  # what follows is for a container
-    if elsewhere := [word for word in before_command if word.partition("=")[0] in ("--context", "--kubeconfig")]:
-        sentence = f"Which cluster is meant stands before the word kubectl, not after it ({elsewhere[0]})."
-        raise Refusal(sentence, "Write `holdfast --context NAME kubectl ...`.", ExitCode.USAGE)
-    where = choice.chosen()
-    if not where.server:
-        raise Refusal("There is no cluster.", "`holdfast up` makes one.", ExitCode.NO_PLATFORM)
-    if where.platform.name == EXISTING:
-        print(where, file=sys.stderr, flush=True)  # noqa: T201 (kubectl's own output is for programs, too)
-    context = ["--context", where.context] if where.context else []
-    environment = {**os.environ, "KUBECONFIG": os.pathsep.join(map(str, where.files))}
-    return os.execve(kubectl.program(where.platform), ["kubectl", *context, *arguments], environment)  # noqa: S606
+    kubectl_arguments = itertools.takewhile(lambda arg: arg != "--", arguments)  # the rest is a container's command
+    if misplaced := [arg for arg in kubectl_arguments if arg.partition("=")[0] in ("--context", "--kubeconfig")]:
+        message = f"The option {misplaced[0]} must come before the word kubectl, not after it."
+        raise Refusal(message, "Write `holdfast --context NAME kubectl ...`.", ExitCode.USAGE)
+    cluster = choice.chosen()
+    if not cluster.server:
+        raise Refusal("There is no cluster.", "Create one with `holdfast up`.", ExitCode.NO_PLATFORM)
+    if cluster.platform.name == EXISTING:
+        print(cluster, file=sys.stderr, flush=True)  # noqa: T201 (scripts may parse kubectl's stdout)
+    context = ["--context", cluster.context] if cluster.context else []
+    environment = {**os.environ, "KUBECONFIG": os.pathsep.join(map(str, cluster.files))}
+    return os.execve(kubectl.program(cluster.platform), ["kubectl", *context, *arguments], environment)  # noqa: S606
 
 
 def own_platform() -> LabProvider:
-    """Returns the platform that `up` and `down` work on, whatever the other commands are pointed at."""
-    wanted = choice.wanted_platform()
-    if wanted == EXISTING:
+    """Return the local platform that `up` and `down` manage, even if other commands target another cluster."""
+    requested = choice.wanted_platform()
+    if requested == EXISTING:
         raise Refusal(
-            "holdfast neither makes nor removes a cluster of somebody else's (HOLDFAST_PLATFORM=existing).",
-            f"Choose one of its own: HOLDFAST_PLATFORM={EMBEDDED}.",
+            "holdfast only creates and removes its own local clusters, but HOLDFAST_PLATFORM=existing is set.",
+            f"Select a local platform, such as HOLDFAST_PLATFORM={EMBEDDED}.",
             ExitCode.UNSAFE_TARGET,
         )
-    if wanted:
-        choice.kubeconfig_of(wanted)  # refuses an unknown name
-    return platforms.by_name(wanted or platforms.default())
+    if requested:
+        choice.kubeconfig_of(requested)  # raises Refusal for an unknown name
+    return platforms.by_name(requested or platforms.default())
 
 
 def elsewhere(platform: LabProvider) -> str:
-    """Says where other commands go, unless they go to this platform's cluster, and how to choose that one.
+    """Return a warning if other holdfast commands will not use this platform's cluster, or "" if they will.
 
-    Before that cluster is made, a refusal is not reported: making the cluster may remove its cause.
+    An error in selecting a cluster is reported only once this cluster exists, because creating it may fix the error.
     """
     try:
-        where = choice.chosen(made=True)
+        selected = choice.chosen(made=True)
     except Refusal as refusal:
-        return f"Other commands will be refused: {refusal}" if platform.kubeconfig.exists() else ""
-    if where.platform.name == platform.name:
+        return f"Other commands will refuse to run: {refusal}" if platform.kubeconfig.exists() else ""
+    if selected.platform.name == platform.name:
         return ""
-    there = f"context {where.context} at {where.server}, because {where.why}"
-    return f"Other commands go to another cluster ({there}). HOLDFAST_PLATFORM={platform.name} chooses this one."
+    details = f"context {selected.context} at {selected.server}, because {selected.why}"
+    return f"Other commands use another cluster ({details}). Set HOLDFAST_PLATFORM={platform.name} to use this one."
 
 
-def _setups(options: Namespace) -> list[systems.ExampleSystem]:
-    return [setup for name in options.setups for setup in systems.named(name, systems.SETUPS)]
+def _requested_setups(options: Namespace) -> list[systems.ExampleSystem]:
+    """Return the set-ups given with `--with`, expanding `all`."""
+    setups: list[systems.ExampleSystem] = []
+    for name in options.setups:
+        setups.extend(systems.named(name, systems.SETUPS))
+    return setups

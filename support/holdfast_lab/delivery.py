@@ -1,6 +1,6 @@
-"""Deploys example systems and waits until they are Ready; scales them to zero ("asleep") and back.
+"""Deploys example systems, waits until they are ready, and scales them to zero and back.
 
-How a system describes itself: support/holdfast_lab/systems.py.
+See `holdfast_lab.systems` for the files that describe a system.
 """
 
 from __future__ import annotations
@@ -29,298 +29,344 @@ from holdfast_lab.embedded import system_images
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ALL, SETUPS, SHIPPED, ExampleSystem, named
 
+# Typical durations, for progress messages.
 USUALLY_S = 50.0
-RETURN_S = 15.0  # usually, after all nodes had lost their power
-ASLEEP_S = 15.0  # usually, until the last program has ended in good order
-# Annotations of the namespace: digests of the manifests and images last applied, and the sabotage that it carries.
+RETURN_S = 15.0  # until a system is ready again after all nodes lost power
+ASLEEP_S = 15.0  # until the last pod has shut down gracefully
+# Namespace annotations: the digests of the manifests and images last applied, and the id of the active sabotage.
 STAMP = "holdfast.dev/delivered"
 IMAGES = "holdfast.dev/images"
 MARK = "holdfast.dev/sabotage"
 # Annotation of a workload outside the system that a sabotage has scaled: its former replica count.
 SIZE_BEFORE = "holdfast.dev/size-before"
-STAMP_DIGITS = 12  # 48 bits tell versions apart
+STAMP_DIGITS = 12  # 48 bits are enough to distinguish versions
 
 
 def archives(systems: Iterable[ExampleSystem], steps: Steps) -> list[ImageArchive]:
-    """The images of systems and of the suite's own pods, built if need be."""
+    """Return the image archives of these systems and of holdfast's observer, building any that are missing."""
     return system_images.with_observer([system.folder for system in systems], steps)
 
 
 def deliver(system: ExampleSystem, platform: LabProvider, steps: Steps, broken: str = "") -> None:
-    """Applies a system and waits until it is Ready. Idempotent; scales up a system that is asleep.
+    """Deploy a system and wait until it is ready. Idempotent; a system that is scaled to zero is scaled up.
 
-    `broken` is the ID of the sabotage whose variant is deployed. A system still marked by an interrupted sabotage is
-    removed first.
+    `broken` is the id of the sabotage that is being deployed, if any. A system that still has a sabotage from an
+    interrupted `holdfast prove` is removed first.
     """
-    _Delivery(system, platform, broken).run(steps)
+    _Deployer(system, platform, broken).run(steps)
 
 
-def deliver_all(wanted: Collection[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
-    """Deliver systems and set-ups one after the other. Set-ups that are not among them sleep from now on."""
-    put_to_sleep([one for one in named(ALL, SETUPS) if one not in wanted], platform, steps)
-    with ThreadPoolExecutor() as threads:  # mostly all is well, and each look waits for kubectl several times
-        looks = [(one.system, threads.submit(one.is_well)) for one in _deliveries(wanted, platform)]
-    for system, well in looks:
-        if well.result():
-            steps.say(f" ok {system.name} runs")
+def deliver_all(systems: Collection[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
+    """Deploy these example systems and set-ups one at a time, and scale all other set-ups to zero."""
+    put_to_sleep([setup for setup in named(ALL, SETUPS) if setup not in systems], platform, steps)
+    # Check in parallel: usually everything is up to date, and each check calls kubectl several times.
+    with ThreadPoolExecutor() as pool:
+        checks = [(deployer.system, pool.submit(deployer.is_well)) for deployer in _create_deployers(systems, platform)]
+    for system, up_to_date in checks:
+        if up_to_date.result():
+            steps.say(f" ok {system.name} is running")
         else:
             deliver(system, platform, steps)
 
 
 def awake(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[ExampleSystem]:
-    """Those that are deployed, and not wholly asleep."""
-    return [each.system for each, _ in _running(systems, platform)]
+    """Return the systems that are deployed and have at least one workload that holdfast has not scaled to zero."""
+    return [deployer.system for deployer, _ in _find_running_workloads(systems, platform)]
 
 
-def _running(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[tuple[_Delivery, list[Object]]]:
-    deliveries = _deliveries(systems, platform)
-    present = deliveries[0].workloads_of_cluster() if deliveries else []
-    return [(each, workloads) for each in deliveries if (workloads := each.awake_among(present))]
+def _find_running_workloads(
+    systems: Iterable[ExampleSystem], platform: LabProvider
+) -> list[tuple[_Deployer, list[Object]]]:
+    """Return the deployer and the running workloads of each system that has any."""
+    deployers = _create_deployers(systems, platform)
+    all_workloads = deployers[0].workloads_of_cluster() if deployers else []
+    return [(deployer, workloads) for deployer in deployers if (workloads := deployer.awake_among(all_workloads))]
 
 
 def put_to_sleep(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
-    """Scales systems to zero, keeping their data and remembering their replica counts.
+    """Scale systems to zero, keeping their data and recording their replica counts.
 
-    An HPA is inactive at zero replicas. Skips systems that are not deployed.
+    Systems that are not deployed are skipped. HPAs need no change, because they are inactive at zero replicas.
     """
-    if not (running := _running(systems, platform)):
+    if not (running := _find_running_workloads(systems, platform)):
         return
-    with steps.step(f"putting {', '.join(each.system.name for each, _ in running)} to sleep", usually_s=ASLEEP_S):
-        for delivery, workloads in running:
-            delivery.suspend(asleep=True)
+    names = ", ".join(deployer.system.name for deployer, _ in running)
+    with steps.step(f"scaling {names} to zero", usually_s=ASLEEP_S):
+        for deployer, workloads in running:
+            deployer.suspend(suspended=True)
             for workload in workloads:
-                delivery.resize(workload, 0, awake=workload["spec"]["replicas"])
-        for delivery, workloads in running:
-            delivery.wait_until_empty(workloads)
-            delivery.outside.stop()
+                deployer.resize(workload, 0, saved_replicas=workload["spec"]["replicas"])
+        for deployer, workloads in running:
+            deployer.wait_until_empty(workloads)
+            deployer.outside.stop()
 
 
 def wake(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
-    """Restores the replica counts of sleeping systems, and waits until they are Ready."""
-    for one in _scale_up(_deliveries(systems, platform)):
-        with steps.step(f"waking {one.system.name}", usually_s=RETURN_S):
-            one.wait()
+    """Restore the replica counts of systems that were scaled to zero, and wait until they are ready."""
+    for deployer in _scale_up(_create_deployers(systems, platform)):
+        with steps.step(f"scaling up {deployer.system.name}", usually_s=RETURN_S):
+            deployer.wait()
 
 
-def _scale_up(deliveries: Iterable[_Delivery]) -> list[_Delivery]:
-    """Restores the replica counts of sleeping workloads, and returns the systems that had any.
+def _scale_up(deployers: Iterable[_Deployer]) -> list[_Deployer]:
+    """Restore the replica counts of workloads that were scaled to zero, and return the deployers that had any.
 
     All StatefulSets come first: a local volume ties their pods to one node, which Deployments could fill.
     """
-    asleep = [(each, workloads) for each in deliveries if (workloads := each.sleeping())]
-    pairs = [(each, item) for each, workloads in asleep for item in workloads]
-    for each, item in sorted(pairs, key=lambda pair: pair[1]["kind"] != "StatefulSet"):
-        each.resize(item, int(item["metadata"]["annotations"][AWAKE_SIZE]), awake=None)
-    for each, _ in asleep:
-        each.suspend(asleep=False)
-    return [each for each, _ in asleep]
+    scaled_down: list[_Deployer] = []
+    to_restore: list[tuple[_Deployer, Object]] = []
+    for deployer in deployers:
+        if workloads := deployer.sleeping():
+            scaled_down.append(deployer)
+            to_restore.extend((deployer, workload) for workload in workloads)
+    for deployer, workload in sorted(to_restore, key=lambda pair: pair[1]["kind"] != "StatefulSet"):
+        deployer.resize(workload, int(workload["metadata"]["annotations"][AWAKE_SIZE]), saved_replicas=None)
+    for deployer in scaled_down:
+        deployer.suspend(suspended=False)
+    return scaled_down
 
 
 @contextmanager
 def only_awake(system: ExampleSystem, platform: LabProvider, steps: Steps) -> Iterator[None]:
-    """Every other system sleeps during the block. Then the examples that were awake are woken, and set-ups sleep."""
-    references, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
-    found = awake(references, platform)
+    """Scale every other system to zero for the duration of the block.
+
+    Afterwards, scale all set-ups to zero, and scale up the example systems that were running before.
+    """
+    examples, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
+    previously_running = awake(examples, platform)
     try:
-        put_to_sleep([one for one in (*references, *setups) if one != system], platform, steps)
+        put_to_sleep([other for other in (*examples, *setups) if other != system], platform, steps)
         yield
     finally:
         put_to_sleep(setups, platform, steps)
-        wake(found, platform, steps)
+        wake(previously_running, platform, steps)
 
 
-def _deliveries(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[_Delivery]:
-    return [_Delivery(system, platform) for system in systems]
+def _create_deployers(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[_Deployer]:
+    return [_Deployer(system, platform) for system in systems]
 
 
 def mark(system: ExampleSystem, platform: LabProvider, sabotage: str) -> None:
-    """Annotates the system's namespace with a sabotage, before it is applied."""
-    _Delivery(system, platform).annotate(MARK, sabotage)
+    """Record a sabotage's id in an annotation on the system's namespace. Call this before applying the sabotage."""
+    _Deployer(system, platform).annotate(MARK, sabotage)
 
 
 def unmark(system: ExampleSystem, platform: LabProvider) -> None:
-    """Removes that annotation, after the sabotage is reverted."""
-    _Delivery(system, platform).annotate(MARK, None)
+    """Remove the sabotage annotation from the system's namespace. Call this after reverting the sabotage."""
+    _Deployer(system, platform).annotate(MARK, None)
 
 
 def remove(system: ExampleSystem, platform: LabProvider) -> None:
-    """Remove a system with everything in its namespace; a variant that lives in another one, too."""
-    _Delivery(system, platform).remove()
+    """Delete a system's namespace with everything in it, including any variant deployed to another namespace."""
+    _Deployer(system, platform).remove()
 
 
 def restore_sizes(platform: LabProvider) -> None:
-    """Restores the replica counts of workloads outside the system that a sabotage has scaled."""
-    listed = json.loads(kubectl.run(platform, ["get", "deployments", "-A", "-o", "json"]))["items"]
-    for item in listed:
-        before = item["metadata"].get("annotations", {}).get(SIZE_BEFORE)
-        if before is not None:
-            place = ["--namespace", item["metadata"]["namespace"]]
-            workload = f"deployment/{item['metadata']['name']}"
-            kubectl.run(platform, [*place, "scale", workload, f"--replicas={before}"])
-            kubectl.run(platform, [*place, "annotate", workload, f"{SIZE_BEFORE}-"])
-            kubectl.run(platform, [*place, "rollout", "status", workload, "--timeout=60s"], within=65)
+    """Restore the replica count of every Deployment in the cluster that a sabotage has scaled."""
+    deployments = json.loads(kubectl.run(platform, ["get", "deployments", "-A", "-o", "json"]))["items"]
+    for deployment in deployments:
+        replicas = deployment["metadata"].get("annotations", {}).get(SIZE_BEFORE)
+        if replicas is not None:
+            namespace_flags = ["--namespace", deployment["metadata"]["namespace"]]
+            workload = f"deployment/{deployment['metadata']['name']}"
+            kubectl.run(platform, [*namespace_flags, "scale", workload, f"--replicas={replicas}"])
+            kubectl.run(platform, [*namespace_flags, "annotate", workload, f"{SIZE_BEFORE}-"])
+            kubectl.run(platform, [*namespace_flags, "rollout", "status", workload, "--timeout=60s"], within=65)
 
 
 @dataclass(frozen=True)
-class _Delivery(Deployed):
-    broken: str = ""
+class _Deployer(Deployed):
+    """Deploys, updates and removes one example system."""
+
+    sabotage_id: str = ""
 
     def run(self, steps: Steps) -> None:
+        """Deploy the system unless it is already up to date, and wait until it is ready."""
         ownership.refuse_foreign_namespace(self._all_namespaces(), self.system)
-        if reason := self._reason_to_start_anew():
-            steps.say(f"{self.system.name} {reason}; delivering it anew")
+        if reason := self._reason_to_recreate():
+            steps.say(f"{self.system.name} {reason}; removing and redeploying it")
             restore_sizes(self.platform)
             self.remove()
-        woken = _scale_up([self])  # before anything is looked at: 0 of 0 instances would count as ready
+        scaled_up = _scale_up([self])  # before checking readiness, because 0 of 0 replicas would count as ready
         if self.as_delivered():
-            if woken or self.comes_back_by_itself():
-                with steps.step(f"waiting until {self.system.name} is back", usually_s=RETURN_S):
+            if scaled_up or self.comes_back_by_itself():
+                with steps.step(f"waiting until {self.system.name} is ready again", usually_s=RETURN_S):
                     self.wait()
             if not self.not_ready():
-                steps.say(f" ok {self.system.name} runs")
+                steps.say(f" ok {self.system.name} is running")
                 return
-        with steps.step(f"delivering {self.system.name}", usually_s=USUALLY_S):
+        with steps.step(f"deploying {self.system.name}", usually_s=USUALLY_S):
             self.apply()
             self.wait()
 
     def is_well(self) -> bool:
-        """Whether a delivery would have nothing to do. Changes nothing."""
-        present = self._namespace_annotations()
-        if STAMP not in present or self._reason_to_start_anew(present) or self.not_ready(awake=True):
+        """Return whether the system is deployed, up to date and ready. Does not change the cluster."""
+        annotations = self._namespace_annotations()
+        if STAMP not in annotations or self._reason_to_recreate(annotations) or self.not_ready(require_scaled_up=True):
             return False
-        return bool(present[STAMP] == self._stamp(self.rendered()))
+        return bool(annotations[STAMP] == self._manifests_digest(self.rendered()))
 
-    def _reason_to_start_anew(self, present: Object | None = None) -> str:
-        """Why what is there cannot be reverted by applying the manifests again; empty when it can."""
-        present = present or self._namespace_annotations()
-        if STAMP in present and present.get(IMAGES) != self._images():
-            return "runs images of another build"
-        due = partial(secret_values.certificates_due, self.system.secrets)
-        if STAMP in present and due({}) and due(self._present_secrets()):  # most systems have none
-            return "lacks a certificate that is valid for long enough"
-        if not self.broken and MARK in present:
-            return f"carries the sabotage {present[MARK]}, whose proof was interrupted"
+    def _reason_to_recreate(self, annotations: Object | None = None) -> str:
+        """Return why the system must be removed before it is deployed, or "" if reapplying its manifests is enough.
+
+        `annotations` are those of its namespace, and are fetched if not given.
+        """
+        annotations = annotations or self._namespace_annotations()
+        if STAMP in annotations and annotations.get(IMAGES) != self._images_digest():
+            return "is running images from a different build"
+        needs_certificates = partial(secret_values.certificates_due, self.system.secrets)
+        # Most systems have no certificates. The call with {} detects that without reading their Secrets.
+        if STAMP in annotations and needs_certificates({}) and needs_certificates(self._read_secrets()):
+            return "has a missing or expiring certificate"
+        if not self.sabotage_id and MARK in annotations:
+            return f"still has the sabotage {annotations[MARK]} from an interrupted `holdfast prove`"
         return ""
 
-    def _images(self) -> str:
-        """Digest of the images that belong to this checkout."""
+    def _images_digest(self) -> str:
+        """Return a digest of the system's images and external servers, as built from this checkout."""
         built = system_images.archives(self.system.folder, Steps())
         return "".join(archive.digest for archive in built) + self.outside.digest()
 
     def remove(self) -> None:
-        found = self._all_namespaces()
-        if names := sorted(one["name"] for one in found if ownership.is_ours(one, self.system)):
+        """Delete the system's namespaces, its cluster-scoped objects and its servers outside the cluster."""
+        namespaces = self._all_namespaces()
+        if names := sorted(namespace["name"] for namespace in namespaces if ownership.is_ours(namespace, self.system)):
             ownership.refuse_guests(self.workloads(), self.system)
-            names += [one["name"] for one in found if ownership.is_made_for(one, self.system)]
+            names += [namespace["name"] for namespace in namespaces if ownership.is_made_for(namespace, self.system)]
             self._kubectl("delete", "namespace", *names, "--ignore-not-found", "--wait=true")
             if "module" in self.system.delivery:  # only a system with its own operator has cluster-scoped objects
-                left = yaml.safe_dump_all(manifests.outside_of_namespaces(self.rendered()))
-                self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=left)
+                cluster_scoped = yaml.safe_dump_all(manifests.outside_of_namespaces(self.rendered()))
+                self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=cluster_scoped)
         self.outside.remove()
 
     def annotate(self, name: str, value: str | None) -> None:
-        annotation = f"{name}-" if value is None else f"{name}={value}"  # a minus takes it away
+        """Set an annotation on the system's namespace, or remove it if `value` is None."""
+        annotation = f"{name}-" if value is None else f"{name}={value}"
         self._kubectl("annotate", "--overwrite", "namespace", self.system.namespace, annotation)
 
     def rendered(self) -> list[Object]:
+        """Render the system's kustomization and return the Kubernetes objects."""
         return manifests.rendered(self.system, self._kubectl)
 
     def as_delivered(self) -> bool:
-        """Whether the last delivery was of these very manifests."""
-        stamp = self._namespace_annotations().get(STAMP)
-        return stamp is not None and stamp == self._stamp(self.rendered())
+        """Return whether the manifests are unchanged since they were last applied."""
+        applied_digest = self._namespace_annotations().get(STAMP)
+        return applied_digest is not None and applied_digest == self._manifests_digest(self.rendered())
 
     def comes_back_by_itself(self) -> bool:
-        """Whether the system only lacks pods whose nodes were just powered on."""
-        lately = max(self.powered_since.values(), default=0.0) > time.time() - READY_WITHIN_S
-        lacking = self.not_ready()
-        return lately and bool(lacking) and not any(complaint.endswith(MISSING) for complaint in lacking)
+        """Return whether the system is probably still restarting after a node was recently powered on.
 
-    def _namespaces(self) -> list[Object]:
-        """Where the system lives: its own namespace, and that of a variant whose proof was interrupted."""
-        return [found for found in self._all_namespaces() if ownership.is_ours(found, self.system)]
+        That is the case if all its workloads exist, but some are not ready.
+        """
+        recently_powered_on = max(self.powered_since.values(), default=0.0) > time.time() - READY_WITHIN_S
+        problems = self.not_ready()
+        return recently_powered_on and bool(problems) and not any(problem.endswith(MISSING) for problem in problems)
+
+    def _system_namespaces(self) -> list[Object]:
+        """Return the metadata of the system's namespaces, including any left by an interrupted `holdfast prove`."""
+        return [namespace for namespace in self._all_namespaces() if ownership.is_ours(namespace, self.system)]
 
     def _all_namespaces(self) -> list[Object]:
+        """Return the metadata of every namespace in the cluster."""
         return [item["metadata"] for item in json.loads(self._kubectl("get", "namespaces", "-o", "json"))["items"]]
 
     def _namespace_annotations(self) -> Object:
-        return {key: value for found in self._namespaces() for key, value in found.get("annotations", {}).items()}
+        """Return the merged annotations of the system's namespaces."""
+        annotations: Object = {}
+        for namespace in self._system_namespaces():
+            annotations.update(namespace.get("annotations", {}))
+        return annotations
 
     @staticmethod
-    def _stamp(documents: list[Object]) -> str:
+    def _manifests_digest(documents: list[Object]) -> str:
         return hashlib.sha256(json.dumps(documents, sort_keys=True).encode()).hexdigest()[:STAMP_DIGITS]
 
     def apply(self) -> None:
+        """Create the system's Secrets, apply its manifests, and record their digest on the namespace."""
         documents = self.rendered()
-        stamp = self._stamp(documents)
+        digest = self._manifests_digest(documents)
         self.outside.prepare(is_new=lambda: STAMP not in self._namespace_annotations())
         self._apply([document for document in documents if document["kind"] == "Namespace"])
-        if self.broken:
-            self.annotate(MARK, self.broken)
-        self._make_secrets()
+        if self.sabotage_id:
+            self.annotate(MARK, self.sabotage_id)
+        self._create_secrets()
         for job in self.system.delivery.get("jobs", []):
-            self._in_namespace("delete", "job", self.system.called(job), "--ignore-not-found", "--wait=true")
-        later = manifests.of_kinds_of_its_own(documents)
-        self._apply([document for document in self._with_present_sizes(documents) if document not in later])
-        if later:
+            self._kubectl_in_namespace("delete", "job", self.system.called(job), "--ignore-not-found", "--wait=true")
+        custom_resources = manifests.of_kinds_of_its_own(documents)
+        self._apply(
+            [document for document in self._keep_autoscaled_replicas(documents) if document not in custom_resources]
+        )
+        if custom_resources:
             self._kubectl("wait", "--for=condition=Established", "customresourcedefinitions", "--all")
-            for kind, name in self._parts:  # one that has failed is never tried again
+            for (
+                kind,
+                name,
+            ) in self._awaited_objects:  # delete old Backups, because the operator never retries a failed one
                 if kind == "Backup":
-                    self._in_namespace("delete", BACKUPS, name, "--ignore-not-found")
-            self._apply(later)
-        self.annotate(IMAGES, self._images())
-        self.annotate(STAMP, stamp)
+                    self._kubectl_in_namespace("delete", BACKUPS, name, "--ignore-not-found")
+            self._apply(custom_resources)
+        self.annotate(IMAGES, self._images_digest())
+        self.annotate(STAMP, digest)
 
     def _apply(self, documents: list[Object]) -> None:
         self._kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=yaml.safe_dump_all(documents))
 
-    def _with_present_sizes(self, documents: list[Object]) -> list[Object]:
-        """Keeps the current replica count of workloads under an HPA.
+    def _keep_autoscaled_replicas(self, documents: list[Object]) -> list[Object]:
+        """Copy the current replica count into the manifest of each Deployment that an HPA controls.
 
-        The count is repeated, not omitted: server-side apply resets an omitted field that it owns to 1.
+        The count cannot be omitted: server-side apply resets an omitted field that it owns to 1.
         """
-        present = json.loads(self._in_namespace("get", "deployments", "-o", "json"))["items"]
-        sizes = {item["metadata"]["name"]: item["spec"]["replicas"] for item in present}
-        steered = {d["spec"]["scaleTargetRef"]["name"] for d in documents if d["kind"] == "HorizontalPodAutoscaler"}
+        deployments = json.loads(self._kubectl_in_namespace("get", "deployments", "-o", "json"))["items"]
+        replicas = {item["metadata"]["name"]: item["spec"]["replicas"] for item in deployments}
+        autoscaled = {
+            document["spec"]["scaleTargetRef"]["name"]
+            for document in documents
+            if document["kind"] == "HorizontalPodAutoscaler"
+        }
         for document in documents:
             name = document["metadata"]["name"]
-            if document["kind"] == "Deployment" and name in steered & set(sizes):
-                document["spec"]["replicas"] = sizes[name]
+            if document["kind"] == "Deployment" and name in autoscaled & set(replicas):
+                document["spec"]["replicas"] = replicas[name]
         return documents
 
-    def _present_secrets(self) -> secret_values.Values:
-        items = json.loads(self._in_namespace("get", "secrets", "-o", "json"))["items"]
-        return {
-            item["metadata"]["name"]: {
-                key: base64.b64decode(value).decode(errors="replace") for key, value in item.get("data", {}).items()
+    def _read_secrets(self) -> secret_values.Values:
+        """Return the decoded values of the Secrets in the system's namespace, by Secret name and key."""
+        values: secret_values.Values = {}
+        for secret in json.loads(self._kubectl_in_namespace("get", "secrets", "-o", "json"))["items"]:
+            values[secret["metadata"]["name"]] = {
+                key: base64.b64decode(value).decode(errors="replace") for key, value in secret.get("data", {}).items()
             }
-            for item in items
-        }
+        return values
 
-    def _make_secrets(self) -> None:
-        present = self._present_secrets()
-        for name, values in secret_values.missing(self.system.secrets, present, self.system.namespace).items():
+    def _create_secrets(self) -> None:
+        """Generate missing Secret values, and copy the Secrets that restore tests need to the restore namespace."""
+        existing = self._read_secrets()
+        for name, values in secret_values.missing(self.system.secrets, existing, self.system.namespace).items():
             body = {
                 "apiVersion": "v1",
                 "kind": "Secret",
                 "metadata": {"name": name, "labels": {"app.kubernetes.io/part-of": self.system.name}},
                 "stringData": values,
             }
-            verb = ["patch", "secret", name, "--patch-file", "/dev/stdin"] if name in present else ["create", "-f", "-"]
-            self._in_namespace(*verb, stdin=json.dumps(body))
+            command = (
+                ["patch", "secret", name, "--patch-file", "/dev/stdin"] if name in existing else ["create", "-f", "-"]
+            )
+            self._kubectl_in_namespace(*command, stdin=json.dumps(body))
         for name in self.system.delivery.get("restore_secrets", []):
-            place, made = {"name": name, "namespace": f"{self.system.namespace}-restore"}, self._present_secrets()
-            self._apply([{"apiVersion": "v1", "kind": "Secret", "metadata": place, "stringData": made[name]}])
+            metadata = {"name": name, "namespace": f"{self.system.namespace}-restore"}
+            values = self._read_secrets()[name]
+            self._apply([{"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": values}])
 
     def wait(self) -> None:
-        self.outside.start(self._present_secrets)
-        within = patiently(READY_WITHIN_S)
-        deadline = time.monotonic() + within
-        while missing := self.not_ready():
+        """Start any servers outside the cluster, and wait until the system is ready. Raises Refusal on timeout."""
+        self.outside.start(self._read_secrets)
+        timeout = patiently(READY_WITHIN_S)
+        deadline = time.monotonic() + timeout
+        while problems := self.not_ready():
             if time.monotonic() > deadline:
                 raise Refusal(
-                    f"{self.system.name} was not ready within {within:.0f} s: {', '.join(missing[:6])}.",
-                    f"Look at `holdfast kubectl -n {self.system.namespace} get pods,events`.",
+                    f"{self.system.name} was not ready within {timeout:.0f} s: {', '.join(problems[:6])}.",
+                    f"Check `holdfast kubectl -n {self.system.namespace} get pods,events`.",
                     ExitCode.PLATFORM_FAILED,
                 )
             SYSTEM_CLOCK.sleep(1.0)  # poll interval

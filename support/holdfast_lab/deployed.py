@@ -1,4 +1,4 @@
-"""The workloads in a system's namespace: their sizes, and whether they are Ready."""
+"""Reads and scales the workloads of a deployed example system, and checks whether they are ready."""
 
 from __future__ import annotations
 
@@ -26,24 +26,28 @@ Object = dict[str, Any]
 
 @dataclass(frozen=True)
 class Deployed:
+    """An example system in a cluster, accessed through kubectl."""
+
     system: ExampleSystem
     platform: LabProvider
 
     @property
     def outside(self) -> OutsideParts:
+        """The system's servers that run outside the cluster."""
         return OutsideParts(self.system, self.platform)
 
     def _kubectl(self, *arguments: str, stdin: str | None = None) -> str:
+        """Run kubectl and return its output. Raises Refusal if it fails."""
         try:
             return kubectl.run(self.platform, arguments, stdin=stdin, within=READY_WITHIN_S)
         except CommandFailed as failed:
             raise Refusal(
-                f"{self.system.name} cannot be changed in the cluster: {failed}.",
-                "Look at `holdfast status`, then run the same command again.",
+                f"A kubectl command for {self.system.name} failed: {failed}.",
+                "Check `holdfast status`, then run the same command again.",
                 ExitCode.PLATFORM_FAILED,
             ) from failed
 
-    def _in_namespace(self, *arguments: str, stdin: str | None = None) -> str:
+    def _kubectl_in_namespace(self, *arguments: str, stdin: str | None = None) -> str:
         return self._kubectl("--namespace", self.system.namespace, *arguments, stdin=stdin)
 
     @cached_property
@@ -52,86 +56,113 @@ class Deployed:
         return {node.name: node.since for node in self.platform.nodes() if node.since}
 
     def workloads(self) -> list[Object]:
-        listed: list[Object] = json.loads(self._in_namespace("get", "deployments,statefulsets", "-o", "json"))["items"]
-        return listed
+        """Return the Deployments and StatefulSets in the system's namespace."""
+        items: list[Object] = json.loads(self._kubectl_in_namespace("get", "deployments,statefulsets", "-o", "json"))[
+            "items"
+        ]
+        return items
 
     def workloads_of_cluster(self) -> list[Object]:
-        """Those of all namespaces."""
-        listed: list[Object] = json.loads(self._kubectl("get", "deployments,statefulsets", "-A", "-o", "json"))["items"]
-        return listed
+        """Return the Deployments and StatefulSets in all namespaces."""
+        items: list[Object] = json.loads(self._kubectl("get", "deployments,statefulsets", "-A", "-o", "json"))["items"]
+        return items
 
     def awake_among(self, workloads: list[Object]) -> list[Object]:
-        here = [item for item in workloads if item["metadata"]["namespace"] == self.system.namespace]
-        ours = [item for item in here if ownership.is_ours(item["metadata"], self.system)]
-        return [item for item in ours if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
+        """Return the given workloads that belong to this system and that holdfast has not scaled to zero."""
+        in_namespace = [item for item in workloads if item["metadata"]["namespace"] == self.system.namespace]
+        owned = [item for item in in_namespace if ownership.is_ours(item["metadata"], self.system)]
+        return [item for item in owned if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
 
-    def resize(self, item: Object, size: int, awake: int | None) -> None:
-        """Sets the replica count and the AWAKE_SIZE annotation in one patch."""
-        annotation = {AWAKE_SIZE: None if awake is None else str(awake)}  # None takes it away
-        patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"replicas": size}})
-        self._in_namespace("patch", item["kind"].lower(), item["metadata"]["name"], "--type=merge", f"--patch={patch}")
+    def resize(self, workload: Object, replicas: int, saved_replicas: int | None) -> None:
+        """Scale a workload and, in the same patch, annotate it with the replica count to restore later.
+
+        If `saved_replicas` is None, the annotation is removed.
+        """
+        annotation = {AWAKE_SIZE: None if saved_replicas is None else str(saved_replicas)}
+        patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"replicas": replicas}})
+        self._kubectl_in_namespace(
+            "patch", workload["kind"].lower(), workload["metadata"]["name"], "--type=merge", f"--patch={patch}"
+        )
 
     def sleeping(self) -> list[Object]:
+        """Return the system's workloads that holdfast has scaled to zero."""
         return [item for item in self.workloads() if AWAKE_SIZE in item["metadata"].get("annotations", {})]
 
     def _cronjobs(self) -> list[Object]:
+        """Fetch the CronJobs that the system lists in its delivery.yaml."""
         names = self.system.delivery.get("cronjobs")
-        listed = json.loads(self._in_namespace("get", "cronjobs", "-o", "json"))["items"] if names else []
-        return [item for item in listed if item["metadata"]["name"] in (names or ())]
+        if not names:
+            return []
+        cronjobs = json.loads(self._kubectl_in_namespace("get", "cronjobs", "-o", "json"))["items"]
+        return [cronjob for cronjob in cronjobs if cronjob["metadata"]["name"] in names]
 
-    def suspend(self, *, asleep: bool) -> None:
-        """The CronJobs sleep with their system."""
-        annotation = {AWAKE_SIZE: "1" if asleep else None}
-        patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"suspend": asleep}})
-        for item in self._cronjobs():
-            self._in_namespace("patch", "cronjob", item["metadata"]["name"], "--type=merge", f"--patch={patch}")
+    def suspend(self, *, suspended: bool) -> None:
+        """Suspend or resume the system's CronJobs, so that they do not run while it is scaled to zero."""
+        annotation = {AWAKE_SIZE: "1" if suspended else None}
+        patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"suspend": suspended}})
+        for cronjob in self._cronjobs():
+            self._kubectl_in_namespace(
+                "patch", "cronjob", cronjob["metadata"]["name"], "--type=merge", f"--patch={patch}"
+            )
 
     def wait_until_empty(self, workloads: list[Object]) -> None:
-        """Until no pod of these workloads is left; those that have ended take no room.
+        """Wait until the pods of these workloads are gone. Finished pods are ignored, since they use no resources.
 
-        What an operator has made is ended when the operator itself is gone: it would make others.
+        Then delete the pods that an operator created. While the operator was running, it would have replaced them.
         """
-        made = [name for kind, name in self._parts if kind == "Pod"]
-        living = "--field-selector=status.phase!=Succeeded,status.phase!=Failed"
-        pods = json.loads(self._in_namespace("get", "pods", living, "-o", "json"))["items"]
+        operator_pods = [name for kind, name in self._awaited_objects if kind == "Pod"]
+        unfinished_only = "--field-selector=status.phase!=Succeeded,status.phase!=Failed"
+        pods = json.loads(self._kubectl_in_namespace("get", "pods", unfinished_only, "-o", "json"))["items"]
         if names := ownership.pods_of(workloads, pods):
-            self._in_namespace("wait", "--for=delete", "pods", *names, f"--timeout={patiently(READY_WITHIN_S):.0f}s")
-        if made:
-            self._in_namespace("delete", "pods", "--ignore-not-found", *made)
+            self._kubectl_in_namespace(
+                "wait", "--for=delete", "pods", *names, f"--timeout={patiently(READY_WITHIN_S):.0f}s"
+            )
+        if operator_pods:
+            self._kubectl_in_namespace("delete", "pods", "--ignore-not-found", *operator_pods)
 
-    def not_ready(self, *, awake: bool = False) -> list[str]:
-        """The workloads that are not Ready at their current revision, with their counts.
+    def not_ready(self, *, require_scaled_up: bool = False) -> list[str]:
+        """Return a message for each part of the system that is not ready at its current revision.
 
-        A pod that has not started since its node's power-on does not count, whatever its status says. With `awake`,
-        neither does a workload scaled to zero.
+        A pod that has not started since its node was powered on is not ready, whatever its status says. With
+        `require_scaled_up`, neither is a workload that holdfast has scaled to zero.
         """
-        listed = json.loads(self._in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json"))["items"]
-        if any(kind == "Backup" for kind, _ in self._parts) and listed:  # else its CRD may be missing
-            listed += json.loads(self._in_namespace("get", BACKUPS, "-o", "json"))["items"]
-        found = {(item["kind"], item["metadata"]["name"]): item for item in listed}
-        asleep = [name for (_, name), item in found.items() if AWAKE_SIZE in item["metadata"].get("annotations", {})]
-        lacking = [f"{name} is asleep" for name in asleep if awake]
-        for kind, name in self._parts:
-            item = found.get((kind, name))
+        items = json.loads(self._kubectl_in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json"))[
+            "items"
+        ]
+        if any(kind == "Backup" for kind, _ in self._awaited_objects) and items:  # otherwise the CRD may be missing
+            items += json.loads(self._kubectl_in_namespace("get", BACKUPS, "-o", "json"))["items"]
+        objects = {(item["kind"], item["metadata"]["name"]): item for item in items}
+        problems: list[str] = []
+        if require_scaled_up:
+            for (_, name), workload in objects.items():
+                if AWAKE_SIZE in workload["metadata"].get("annotations", {}):
+                    problems.append(f"{name} is scaled to zero")
+        for kind, name in self._awaited_objects:
+            item = objects.get((kind, name))
             if item is None:
-                lacking.append(f"{name} {MISSING}")
-            elif complaint := lack_of(item):
-                lacking.append(f"{name} {complaint}")
-        new = [item["metadata"]["name"] for item in self._cronjobs() if "lastSuccessfulTime" not in item["status"]]
-        lacking += [f"{name} has not succeeded yet" for name in new]
-        return lacking + self.outside.not_ready() + self._not_back([item for item in listed if item["kind"] == "Pod"])
+                problems.append(f"{name} {MISSING}")
+            elif reason := lack_of(item):
+                problems.append(f"{name} {reason}")
+        for cronjob in self._cronjobs():
+            if "lastSuccessfulTime" not in cronjob["status"]:
+                problems.append(f"{cronjob['metadata']['name']} has not succeeded yet")
+        pods = [item for item in items if item["kind"] == "Pod"]
+        return problems + self.outside.not_ready() + self._describe_unrecovered_pods(pods)
 
     @property
-    def _parts(self) -> list[list[str]]:
-        """Kind and name of each part that is waited for."""
+    def _awaited_objects(self) -> list[list[str]]:
+        """The [kind, name] of each object that must be ready before the system counts as deployed."""
         return [self.system.called(part).split("/") for part in self.system.parts]
 
-    def _not_back(self, pods: list[Object]) -> list[str]:
-        parts = tuple(name if kind == "Pod" else f"{name}-" for kind, name in self._parts)
-        lacking = []
-        for pod in [pod for pod in pods if pod["metadata"]["name"].startswith(parts)]:
-            since = self.powered_since.get(pod["spec"].get("nodeName", ""), 0.0)
-            over = pod["metadata"].get("deletionTimestamp") or pod["status"].get("phase") == "Failed"
-            if since and not over and not pod_ready(pod, since):
-                lacking.append(f"{pod['metadata']['name']} is not back since its node was powered on")
-        return lacking
+    def _describe_unrecovered_pods(self, pods: list[Object]) -> list[str]:
+        """Return a message for each of the system's pods that has not become ready since its node was powered on."""
+        prefixes = tuple(name if kind == "Pod" else f"{name}-" for kind, name in self._awaited_objects)
+        problems = []
+        for pod in pods:
+            if not pod["metadata"]["name"].startswith(prefixes):
+                continue
+            powered_on_at = self.powered_since.get(pod["spec"].get("nodeName", ""), 0.0)
+            terminated = pod["metadata"].get("deletionTimestamp") or pod["status"].get("phase") == "Failed"
+            if powered_on_at and not terminated and not pod_ready(pod, powered_on_at):
+                problems.append(f"{pod['metadata']['name']} has not become ready since its node was powered on")
+        return problems

@@ -1,7 +1,7 @@
-"""Clusters whose nodes are Docker containers, made by k3d or kind.
+"""Clusters whose nodes are Docker containers, created by k3d or kind.
 
-Both have the same add-ons as the embedded platform where they have none of their own. Images are built by its means, as
-root. What k3d and kind are told here follows their documentation. It has not been run with Docker.
+Add-ons that they lack are taken from the embedded platform. Images are also built by the embedded platform's code,
+which requires root. The k3d and kind commands follow their documentation, but have not been run with Docker.
 """
 
 from __future__ import annotations
@@ -29,11 +29,11 @@ from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults
 
 CLUSTER = "holdfast"
-LONGEST_S = 600.0  # seconds for one command; making three nodes takes about 60
-_READY_WITHIN = "120s"  # for the control plane of a new cluster
-# A lost node is noticed and emptied as soon as on the embedded cluster, for which the examples' limits are made.
-_NOTICED = {"node-monitor-grace-period": f"{NOT_READY_AFTER_S}s"}
-_TOLERATED = {f"default-{taint}-toleration-seconds": str(EVICT_AFTER_S) for taint in ("not-ready", "unreachable")}
+LONGEST_S = 600.0  # timeout for one command; creating three nodes takes about 60 s
+_READY_TIMEOUT = "120s"  # for the control plane of a new cluster
+# Detect a lost node and evict its pods as quickly as the embedded cluster does. The examples' time limits assume that.
+_CONTROLLER_MANAGER_ARGS = {"node-monitor-grace-period": f"{NOT_READY_AFTER_S}s"}
+_API_SERVER_ARGS = {f"default-{taint}-toleration-seconds": str(EVICT_AFTER_S) for taint in ("not-ready", "unreachable")}
 
 
 @dataclass(frozen=True)
@@ -41,47 +41,62 @@ class ClusterTool:
     """The command lines of k3d or kind."""
 
     name: str
-    label: str  # of each container, with the name of the cluster
-    first: str  # the node with the control plane
-    create: Callable[[int], tuple[Sequence[str], str]]  # number of nodes -> words, and what it reads from its input
+    label: str  # the Docker label that holds the cluster's name on each node container
+    first: str  # the name of the control plane node
+    create: Callable[[int], tuple[Sequence[str], str]]  # number of nodes -> (arguments, stdin)
     kubeconfig: Sequence[str]
-    load: Sequence[str]  # the file of an archive follows
+    load: Sequence[str]  # the archive's path is appended
     delete: Sequence[str]
-    source: str
+    source: str  # the website to install the tool from
 
 
-def _create_by_kind(nodes: int) -> tuple[Sequence[str], str]:
-    """The first node is the control plane and carries pods too."""
-    # kind removes the taint itself from a cluster of one node only, and fails there when it finds none.
+def _kind_create_command(nodes: int) -> tuple[Sequence[str], str]:
+    """Return the arguments and stdin for `kind create cluster`. The control plane node also runs workloads."""
+    # kind removes the taint itself only in a single-node cluster, and fails there if the taint is missing.
     untainted = yaml.safe_dump({"kind": "InitConfiguration", "nodeRegistration": {"taints": []}})
-    first = {"role": "control-plane", "kubeadmConfigPatches": [untainted] if nodes > 1 else []}
-    roles = [first, *({"role": "worker"} for _ in range(nodes - 1))]
+    control_plane = {"role": "control-plane", "kubeadmConfigPatches": [untainted] if nodes > 1 else []}
+    roles = [control_plane, *({"role": "worker"} for _ in range(nodes - 1))]
     settings = {"kind": "Cluster", "apiVersion": "kind.x-k8s.io/v1alpha4", "nodes": roles}
     # Without an apiVersion, kind converts the maps for a kubeadm that wants lists.
-    timing = {"apiServer": {"extraArgs": _TOLERATED}, "controllerManager": {"extraArgs": _NOTICED}}
-    beating = {"kind": "KubeletConfiguration", "nodeLeaseDurationSeconds": NOT_READY_AFTER_S}
-    settings["kubeadmConfigPatches"] = [*map(yaml.safe_dump, [{"kind": "ClusterConfiguration", **timing}, beating])]
-    words = ["create", "cluster", "--name", CLUSTER, "--wait", _READY_WITHIN, "--config", "-"]
-    return words, yaml.safe_dump(settings)
+    timing = {
+        "apiServer": {"extraArgs": _API_SERVER_ARGS},
+        "controllerManager": {"extraArgs": _CONTROLLER_MANAGER_ARGS},
+    }
+    heartbeat = {"kind": "KubeletConfiguration", "nodeLeaseDurationSeconds": NOT_READY_AFTER_S}
+    settings["kubeadmConfigPatches"] = [*map(yaml.safe_dump, [{"kind": "ClusterConfiguration", **timing}, heartbeat])]
+    arguments = ["create", "cluster", "--name", CLUSTER, "--wait", _READY_TIMEOUT, "--config", "-"]
+    return arguments, yaml.safe_dump(settings)
 
 
-def _create_by_k3d(nodes: int) -> tuple[Sequence[str], str]:
-    """Without those add-ons of k3s that would be in the way of ours."""
-    words = ["cluster", "create", CLUSTER, "--servers", "1", "--agents", str(nodes - 1), "--timeout", _READY_WITHIN]
-    # The control plane keeps its address when all nodes are started again, and no other container is before it.
-    words += ["--subnet", "auto", "--no-lb", "--kubeconfig-update-default=false"]
-    unwanted = ("traefik", "servicelb", "metrics-server")
-    flags = [f"--disable={name}" for name in unwanted]
-    flags += [f"--kube-apiserver-arg={name}={value}" for name, value in _TOLERATED.items()]
-    flags += [f"--kube-controller-manager-arg={name}={value}" for name, value in _NOTICED.items()]
-    return [*words, *(word for flag in flags for word in ("--k3s-arg", f"{flag}@server:0"))], ""
+def _k3d_create_command(nodes: int) -> tuple[Sequence[str], str]:
+    """Return the arguments and stdin for `k3d cluster create`, disabling k3s add-ons that conflict with ours."""
+    arguments = [
+        "cluster",
+        "create",
+        CLUSTER,
+        "--servers",
+        "1",
+        "--agents",
+        str(nodes - 1),
+        "--timeout",
+        _READY_TIMEOUT,
+    ]
+    # Keep the control plane's address stable when all nodes restart, and put no load balancer in front of it.
+    arguments += ["--subnet", "auto", "--no-lb", "--kubeconfig-update-default=false"]
+    disabled = ("traefik", "servicelb", "metrics-server")
+    flags = [f"--disable={name}" for name in disabled]
+    flags += [f"--kube-apiserver-arg={name}={value}" for name, value in _API_SERVER_ARGS.items()]
+    flags += [f"--kube-controller-manager-arg={name}={value}" for name, value in _CONTROLLER_MANAGER_ARGS.items()]
+    for flag in flags:
+        arguments += ["--k3s-arg", f"{flag}@server:0"]
+    return arguments, ""
 
 
 K3D = ClusterTool(
     "k3d",
     label="k3d.cluster",
     first=f"k3d-{CLUSTER}-server-0",
-    create=_create_by_k3d,
+    create=_k3d_create_command,
     kubeconfig=("kubeconfig", "get", CLUSTER),
     load=("image", "import", "--cluster", CLUSTER),
     delete=("cluster", "delete", CLUSTER),
@@ -91,27 +106,29 @@ KIND = ClusterTool(
     "kind",
     label="io.x-k8s.kind.cluster",
     first=f"{CLUSTER}-control-plane",
-    create=_create_by_kind,
+    create=_kind_create_command,
     kubeconfig=("get", "kubeconfig", "--name", CLUSTER),
     load=("load", "image-archive", "--name", CLUSTER),
     delete=("delete", "cluster", "--name", CLUSTER),
     source="kind.sigs.k8s.io",
 )
-MAKERS = {maker.name: maker for maker in (K3D, KIND)}
+MAKERS = {tool.name: tool for tool in (K3D, KIND)}
 
 
-def _docker(*words: str, check: bool = True) -> str:
-    return run(["docker", *words], within=LONGEST_S, check=check).stdout
+def _docker(*arguments: str, check: bool = True) -> str:
+    """Run docker and return its output."""
+    return run(["docker", *arguments], within=LONGEST_S, check=check).stdout
 
 
-def _root() -> Need:
-    root = os.geteuid() == 0
-    return Need("root", root, "yes" if root else "no", "run with sudo", ExitCode.NOT_ROOT)
+def _check_root() -> Need:
+    """Return the `holdfast doctor` check for running as root."""
+    is_root = os.geteuid() == 0
+    return Need("root", is_root, "yes" if is_root else "no", "run with sudo", ExitCode.NOT_ROOT)
 
 
 @dataclass(frozen=True)
 class DockerEngine:
-    """The `node_faults.Engine` for Docker."""
+    """Controls node containers with Docker. Implements `node_faults.Engine`."""
 
     maker: ClusterTool
 
@@ -119,21 +136,25 @@ class DockerEngine:
     def platform(self) -> str:
         return self.maker.name
 
-    def _listed(self, *conditions: str) -> list[str]:
-        """The node with the control plane comes first, also to be started: the others look for it."""
-        filters = [f"label={self.maker.label}={CLUSTER}", *conditions]
-        words = [word for condition in filters for word in ("--filter", condition)]
-        found = _docker("ps", "--all", *words, "--format", "{{.Names}}").split()
-        return sorted(found, key=lambda name: (name != self.maker.first, name))
+    def _list_nodes(self, *conditions: str) -> list[str]:
+        """Return the names of the node containers that match these `docker ps` filters.
+
+        The control plane comes first, so that it is started before the nodes that connect to it.
+        """
+        flags: list[str] = []
+        for condition in (f"label={self.maker.label}={CLUSTER}", *conditions):
+            flags += ["--filter", condition]
+        names = _docker("ps", "--all", *flags, "--format", "{{.Names}}").split()
+        return sorted(names, key=lambda name: (name != self.maker.first, name))
 
     def names(self) -> Sequence[str]:
-        return self._listed()
+        return self._list_nodes()
 
     def running(self) -> Collection[str]:
-        return self._listed("status=running", "status=paused")
+        return self._list_nodes("status=running", "status=paused")
 
     def frozen(self) -> Collection[str]:
-        return self._listed("status=paused")
+        return self._list_nodes("status=paused")
 
     def kill(self, names: Sequence[str]) -> None:
         _docker("kill", *names)
@@ -149,23 +170,26 @@ class DockerEngine:
         _docker("unpause", name, check=False)
 
     def started(self) -> dict[str, float]:
-        """When each node was last given power, in seconds of the wall clock."""
+        """Return the Unix time at which each node container was last started."""
         names = self.names()
         if not names:
             return {}
-        told = _docker("inspect", "--format", "{{.State.StartedAt}}", *names).split()
-        return {name: freshness.seconds(when) for name, when in zip(names, told, strict=True)}
+        timestamps = _docker("inspect", "--format", "{{.State.StartedAt}}", *names).split()
+        return {name: freshness.seconds(timestamp) for name, timestamp in zip(names, timestamps, strict=True)}
 
     def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        """In the network of the node, with the programs of the host: images of k3s have no nft."""
-        process = _docker("inspect", "--format", "{{.State.Pid}}", name).strip()
-        own = f"({script}) > /dev/null 2>&1 &" if detached else script
-        return run(["nsenter", "--target", process, "--net", "sh", "-c", own], within=LONGEST_S).stdout
+        """Run a shell script in a node's network namespace, and return its output.
+
+        The script uses the host's programs, because the k3s images have no nft.
+        """
+        pid = _docker("inspect", "--format", "{{.State.Pid}}", name).strip()
+        command = f"({script}) > /dev/null 2>&1 &" if detached else script
+        return run(["nsenter", "--target", pid, "--net", "sh", "-c", command], within=LONGEST_S).stdout
 
 
 @dataclass
 class DockerProvider:
-    """A cluster that k3d or kind makes."""
+    """Creates and manages a local cluster with k3d or kind."""
 
     maker: ClusterTool
     steps: Steps = field(default_factory=Steps)
@@ -187,69 +211,80 @@ class DockerProvider:
         return ContainerNodeFaults(self.engine)
 
     def up(self, nodes: int, archives: Archives = tuple) -> None:
+        """Create or restart the cluster, load the images, and install the add-ons."""
         self._require_tools()
-        if not (root := _root()).present:  # before a cluster is made that could get no images
-            sentence = f"holdfast needs root to build the images for {self.name}."
+        if not (root := _check_root()).present:  # check first: a cluster without images would be useless
             raise Refusal(
-                sentence, "Run it with sudo, or test a cluster of yours: HOLDFAST_CONTEXT names it.", root.exit_code
+                f"holdfast needs root to build the images for {self.name}.",
+                "Run it with sudo, or set HOLDFAST_CONTEXT to test an existing cluster.",
+                root.exit_code,
             )
         existing = self.engine.names()
-        route = self._route(kept=bool(existing))
+        route = self._prepare_route(cluster_exists=bool(existing))
         if existing:
-            self.engine.start(existing)  # those that lost power
+            self.engine.start(existing)  # some may be powered off
         else:
-            words, settings = self.maker.create(nodes)
-            with self.steps.step(f"making a cluster with {self.name}", usually_s=60):
-                self._make(*words, stdin=settings)
+            arguments, settings = self.maker.create(nodes)
+            with self.steps.step(f"creating a cluster with {self.name}", usually_s=60):
+                self._run_tool(*arguments, stdin=settings)
         self.kubeconfig.parent.mkdir(parents=True, exist_ok=True)
-        self.kubeconfig.touch(mode=0o600)  # it opens the cluster
-        self.kubeconfig.write_text(self._make(*self.maker.kubeconfig))
+        self.kubeconfig.touch(mode=0o600)  # it holds admin credentials
+        self.kubeconfig.write_text(self._run_tool(*self.maker.kubeconfig))
         self.load_images([*platform_images.own_archives(route, Folders.of_user(), self.steps), *archives()])
-        self._add_ons(route)
+        self._install_add_ons(route)
 
-    def _make(self, *words: str, stdin: str = "") -> str:
-        own = {"KUBECONFIG": str(self.kubeconfig)}  # never the user's
+    def _run_tool(self, *arguments: str, stdin: str = "") -> str:
+        """Run k3d or kind and return its output. Raises Refusal if it fails."""
+        environment = {"KUBECONFIG": str(self.kubeconfig)}  # never modify the user's kubeconfig
         try:
-            return run([self.name, *words], env=own, stdin=stdin.encode(), within=LONGEST_S).stdout
+            return run([self.name, *arguments], env=environment, stdin=stdin.encode(), within=LONGEST_S).stdout
         except CommandFailed as failed:
             raise Refusal(
-                f"{self.name} could not do its work: {failed}.",
-                "Look whether `docker info` answers.",
+                f"A {self.name} command failed: {failed}.",
+                "Check that Docker is running, with `docker info`.",
                 ExitCode.PLATFORM_FAILED,
             ) from failed
 
     def _require_tools(self) -> None:
-        missing = [need.what for need in self._tools() if not need.present]
+        """Raise Refusal unless both Docker and the cluster tool (k3d or kind) are on the PATH."""
+        missing = [need.what for need in self._check_tools() if not need.present]
         if missing:
             raise Refusal(
                 f"{self.name} needs {' and '.join(missing)}.",
-                "Install it, or let holdfast bring its own Kubernetes: HOLDFAST_PLATFORM=embedded.",
+                "Install what is missing, or set HOLDFAST_PLATFORM=embedded to use holdfast's built-in cluster.",
                 ExitCode.NO_PLATFORM,
             )
 
-    def _route(self, *, kept: bool) -> InstallRoute:
-        """Get the programs of the add-ons. `kept`: the cluster was there before, and keeps its route."""
-        folders, noted = Folders.of_user(), state_dir() / f"{self.name}-route"
-        before = noted.read_text() if noted.exists() else Compiled.name  # state that names none is of a compiled one
-        tried = routes.candidates(before if kept else "", folders, self.steps.say)
-        route = platform_images.prepare(tried, folders, self.steps)
-        noted.parent.mkdir(parents=True, exist_ok=True)
-        noted.write_text(route.name)
+    def _prepare_route(self, *, cluster_exists: bool) -> InstallRoute:
+        """Download or compile the add-ons' programs, and return the install route (prebuilt or compiled) that worked.
+
+        An existing cluster keeps the route that it was created with.
+        """
+        folders, route_file = Folders.of_user(), state_dir() / f"{self.name}-route"
+        # A cluster without a recorded route was compiled.
+        previous_route = route_file.read_text() if route_file.exists() else Compiled.name
+        candidates = routes.candidates(previous_route if cluster_exists else "", folders, self.steps.say)
+        route = platform_images.prepare(candidates, folders, self.steps)
+        route_file.parent.mkdir(parents=True, exist_ok=True)
+        route_file.write_text(route.name)
         return route
 
-    def _add_ons(self, route: InstallRoute) -> None:
-        own = [addons.METRICS] if platform_images.has_metrics(Folders.of_user()) else []
+    def _install_add_ons(self, route: InstallRoute) -> None:
+        """Install the ingress controller, and metrics-server if it has been built. Wait for the ingress controller."""
+        manifest_files = [addons.METRICS] if platform_images.has_metrics(Folders.of_user()) else []
         kubectl.run(
-            self, ["apply", "--server-side", "--force-conflicts", "-f", "-"], stdin=addons.manifests(route, own)
+            self,
+            ["apply", "--server-side", "--force-conflicts", "-f", "-"],
+            stdin=addons.manifests(route, manifest_files),
         )
         for workload in route.ingress:
-            words = ["-n", addons.INGRESS_NAMESPACE, "rollout", "status", workload, "--timeout=120s"]
-            kubectl.run(self, words, within=LONGEST_S)
+            arguments = ["-n", addons.INGRESS_NAMESPACE, "rollout", "status", workload, "--timeout=120s"]
+            kubectl.run(self, arguments, within=LONGEST_S)
 
     def down(self, *, purge: bool = False) -> None:  # noqa: ARG002 - what was built belongs to the embedded platform
         self._require_tools()
         with self.steps.step("removing the cluster", usually_s=5):
-            self._make(*self.maker.delete)
+            self._run_tool(*self.maker.delete)
         self.kubeconfig.unlink(missing_ok=True)
 
     def nodes(self) -> Sequence[NodeState]:
@@ -257,16 +292,18 @@ class DockerProvider:
 
     def status(self) -> ClusterStatus:
         self._require_tools()
-        running, since = self.engine.running(), self.engine.started()
-        nodes = [NodeState(node, node in running, "", when) for node, when in since.items()]
-        whole = bool(nodes) and len(running) == len(nodes)
-        summary = "runs" if whole else "there is no whole cluster; `holdfast up` makes one"
-        return ClusterStatus(self.name, running=whole, summary=summary, nodes=nodes)
+        running, start_times = self.engine.running(), self.engine.started()
+        nodes = [NodeState(node, node in running, "", started_at) for node, started_at in start_times.items()]
+        all_running = bool(nodes) and len(running) == len(nodes)
+        summary = "running" if all_running else "the cluster does not exist or has stopped nodes; run `holdfast up`"
+        return ClusterStatus(self.name, running=all_running, summary=summary, nodes=nodes)
 
     def doctor(self) -> list[Need]:
-        return [*self._tools(), _root()]
+        """Return the host requirements that `holdfast doctor` reports."""
+        return [*self._check_tools(), _check_root()]
 
-    def _tools(self) -> list[Need]:
+    def _check_tools(self) -> list[Need]:
+        """Return the `holdfast doctor` checks for Docker and the cluster tool (k3d or kind)."""
         tools = {"docker": "your distribution", self.name: self.maker.source}
         return [
             Need(tool, shutil.which(tool) is not None, shutil.which(tool) or "not on PATH", f"from {source}")
@@ -274,14 +311,15 @@ class DockerProvider:
         ]
 
     def load_images(self, archives: Sequence[ImageArchive]) -> None:
-        marks = state_dir() / f"{self.name}-archives.json"
-        loaded: dict[str, str] = json.loads(marks.read_text()) if marks.exists() else {}
-        # When the first node was made: a new cluster has none of the images of the old one.
-        made = _docker("inspect", "--format", "{{.Created}}", self.maker.first).strip()
+        """Load the image archives into the nodes, skipping those that this cluster already has."""
+        record_file = state_dir() / f"{self.name}-archives.json"
+        loaded: dict[str, str] = json.loads(record_file.read_text()) if record_file.exists() else {}
+        # The key includes the cluster's creation time, because a new cluster has none of the old one's images.
+        created_at = _docker("inspect", "--format", "{{.Created}}", self.maker.first).strip()
         for archive in archives:
-            key = f"{archive.path.stem}@{made}"
+            key = f"{archive.path.stem}@{created_at}"
             if loaded.get(archive.family) != key:
                 with self.steps.step(f"loading {archive.path.name} into the nodes", usually_s=30):
-                    self._make(*self.maker.load, str(archive.path))
+                    self._run_tool(*self.maker.load, str(archive.path))
                 loaded[archive.family] = key
-        marks.write_text(json.dumps(loaded))
+        record_file.write_text(json.dumps(loaded))

@@ -11,40 +11,44 @@ from typing import Any
 Object = dict[str, Any]
 
 
-def seconds(stamp: str) -> float:
-    """A time of the API in seconds of the wall clock."""
-    return datetime.fromisoformat(stamp).timestamp()
+def seconds(timestamp: str) -> float:
+    """Convert an RFC 3339 timestamp to Unix time."""
+    return datetime.fromisoformat(timestamp).timestamp()
 
 
-def condition(item: Object, kind: str) -> Object:
-    """The condition of that type of a node or pod; empty when it has none."""
-    found: Object = next((c for c in item["status"].get("conditions", []) if c["type"] == kind), {})
-    return found
+def condition(item: Object, condition_type: str) -> Object:
+    """Return an object's status condition of the given type, or an empty dict if it has none."""
+    matching: Object = next(
+        (entry for entry in item["status"].get("conditions", []) if entry["type"] == condition_type), {}
+    )
+    return matching
 
 
 def pod_ready(pod: Object, since: float) -> bool:
-    """Whether a pod is ready and all its containers have started after `since` (seconds), or its work is done."""
+    """Return whether a pod has succeeded, or is Ready with all containers started after Unix time `since`."""
     if pod["status"].get("phase") == "Succeeded":
         return True
     running = [status.get("state", {}).get("running") for status in pod["status"].get("containerStatuses", [])]
-    # Times of the API are whole seconds.
+    # API timestamps are truncated to whole seconds.
     fresh = all(state and seconds(state["startedAt"]) + 1 >= since for state in running)
     return condition(pod, "Ready").get("status") == "True" and fresh
 
 
 def lack_of(item: Object) -> str:
-    """Why a workload, Job, Backup or pod is not complete at its present revision; empty when it is."""
+    """Return why a workload, Job, Backup or pod is not ready at its current revision, or "" if it is ready."""
     status = item.get("status", {})
     if item["kind"] == "Job":
         return "" if status.get("succeeded") else "has not finished"
     if item["kind"] == "Backup":  # of CloudNativePG
-        return "" if status.get("phase") == "completed" else f"is {status.get('phase', 'not begun')}"
+        return "" if status.get("phase") == "completed" else f"is {status.get('phase', 'not started')}"
     if item["kind"] == "Pod":
         return "" if pod_ready(item, since=0.0) else "is not ready"
-    wanted = item["spec"].get("replicas", 1)
-    ready, current = status.get("readyReplicas", 0), status.get("updatedReplicas", 0)
+    desired = item["spec"].get("replicas", 1)
+    ready, updated = status.get("readyReplicas", 0), status.get("updatedReplicas", 0)
     if status.get("observedGeneration", 0) < item["metadata"]["generation"]:
-        return "has not been looked at yet"
+        return "has not been reconciled by its controller yet"
     if item["kind"] == "StatefulSet" and item["spec"].get("updateStrategy", {}).get("type") == "OnDelete":
-        current = wanted  # such a set is renewed by hand
-    return "" if ready == wanted == current == status.get("replicas", 0) else f"has {ready} of {wanted} replicas ready"
+        updated = desired  # its pods are only updated when someone deletes them
+    if ready == desired == updated == status.get("replicas", 0):
+        return ""
+    return f"has {ready} of {desired} replicas ready"

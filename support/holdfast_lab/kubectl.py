@@ -17,30 +17,30 @@ from holdfast_lab.provider import LabProvider
 
 
 def program(platform: ClusterProvider) -> Path:
-    """The path of kubectl, preferring the host's for an existing cluster. Raises Refusal if there is none."""
-    own = [platform.route] if hasattr(platform, "route") else []  # the version of its cluster
-    fetched = [route for route in (*own, *routes.every(Folders.of_user()).values()) if route.is_there()]
-    found = shutil.which("kubectl")
-    if fetched and not (found and platform.name == "existing"):
-        return Path(fetched[0].bin / "kubectl")
-    if not found:
+    """Return the path of kubectl, preferring the host's for an existing cluster. Raises Refusal if there is none."""
+    preferred = [platform.route] if hasattr(platform, "route") else []  # matches the cluster's version
+    cached = [route for route in (*preferred, *routes.every(Folders.of_user()).values()) if route.is_there()]
+    host_kubectl = shutil.which("kubectl")
+    if cached and not (host_kubectl and platform.name == "existing"):
+        return Path(cached[0].bin / "kubectl")
+    if not host_kubectl:
         raise Refusal(
-            "There is no kubectl.",
-            "`holdfast up` fetches one, or install it from your distribution.",
+            "kubectl was not found.",
+            "Install it, or run `holdfast up`, which downloads it.",
             ExitCode.NO_PLATFORM,
         )
-    return Path(found)
+    return Path(host_kubectl)
 
 
 def run(platform: LabProvider, arguments: Sequence[str], *, stdin: str | None = None, within: float = 60) -> str:
-    """Run kubectl in the cluster of a platform of the project's own, and return what it printed.
+    """Run kubectl against a local cluster, and return its output.
 
-    Raises CommandFailed if it fails.
+    Raises CommandFailed if it fails or takes longer than the timeout `within`, in seconds.
     """
     command = ["kubectl", "--kubeconfig", str(platform.kubeconfig), *arguments]
     path = program(platform)
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             command,
             executable=path,
             input=stdin,
@@ -49,8 +49,9 @@ def run(platform: LabProvider, arguments: Sequence[str], *, stdin: str | None = 
             timeout=patiently(within),
             check=False,
         )
-    except subprocess.TimeoutExpired as late:
-        raise CommandFailed(command, 124, f"no answer within {late.timeout:.0f} s") from late  # as timeout(1)
-    if done.returncode != 0:
-        raise CommandFailed(command, done.returncode, done.stderr or done.stdout)
-    return done.stdout
+    except subprocess.TimeoutExpired as error:
+        # 124 is the exit code of timeout(1).
+        raise CommandFailed(command, 124, f"timed out after {error.timeout:.0f} s") from error
+    if result.returncode != 0:
+        raise CommandFailed(command, result.returncode, result.stderr or result.stdout)
+    return result.stdout

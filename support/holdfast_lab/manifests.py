@@ -15,47 +15,56 @@ from holdfast_lab.embedded import programs, system_images
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.systems import LABEL, MADE_FOR, ExampleSystem
 
-MODULE = "module.yaml"  # as the kustomization calls what a program's makers ship with it
+MODULE = "module.yaml"  # the file name by which a kustomization includes an operator's upstream manifests
 Object = dict[str, Any]
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, where it is installed
 
 
 def rendered(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Object]:
-    """Every object, its namespace and workloads labelled with the system's name. `kubectl` raises what it likes."""
+    """Render a system's Kubernetes objects, labelling its namespace and workloads with its name.
+
+    Exceptions from `kubectl` are passed on.
+    """
     if "module" not in system.delivery:
         with system.with_variants() as variant:
-            return _rendered(system, variant, kubectl)
+            return _kustomize(system, variant, kubectl)
     program, module, path = (system.delivery["module"][key] for key in ("program", "name", "manifests"))
-    shipped = programs.manifests_of(system_images.PROGRAMS[program], module, path, Folders.of_user())
+    upstream = programs.manifests_of(system_images.PROGRAMS[program], module, path, Folders.of_user())
     with tempfile.TemporaryDirectory(prefix="holdfast-manifests-") as name:
         folder = Path(shutil.copytree(system.kustomization, Path(name) / "own"))
-        shutil.copy(shipped, folder / MODULE)
+        shutil.copy(upstream, folder / MODULE)
         with system.with_variants(folder.resolve()) as variant:
-            return _rendered(system, variant, kubectl)
+            return _kustomize(system, variant, kubectl)
 
 
-def _rendered(system: ExampleSystem, folder: Path, kubectl: Callable[..., str]) -> list[Object]:
+def _kustomize(system: ExampleSystem, folder: Path, kubectl: Callable[..., str]) -> list[Object]:
+    """Run kustomize on a folder, add the system's labels, and add its restore namespace if it needs one."""
     text = kubectl("kustomize", "--load-restrictor=LoadRestrictionsNone", str(folder))
     documents = [document for document in yaml.load_all(text, _LOADER) if document]
     for document in documents:
         if document["kind"] in ("Namespace", "Deployment", "StatefulSet"):
             document["metadata"].setdefault("labels", {})[LABEL] = system.name
         if document["kind"] == "Namespace" and system.without:
-            document["metadata"].setdefault("annotations", {})[WITHOUT] = ",".join(one.name for one in system.without)
-    return documents + ([_restore_namespace(system)] if system.delivery.get("restores") else [])
+            omitted = ",".join(component.name for component in system.without)
+            document["metadata"].setdefault("annotations", {})[WITHOUT] = omitted
+    if system.delivery.get("restores"):
+        documents.append(_restore_namespace(system))
+    return documents
 
 
 def _restore_namespace(system: ExampleSystem) -> Object:
+    """Return the manifest of the namespace into which the system's backups are restored."""
     labels = {"holdfast.dev/restores": system.namespace, MADE_FOR: system.name}
     metadata = {"name": f"{system.namespace}-restore", "labels": labels}
     return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
 
 
 def of_kinds_of_its_own(documents: list[Object]) -> list[Object]:
-    """The custom resources whose CRDs are among the same documents."""
-    kinds = {one["spec"]["names"]["kind"] for one in documents if one["kind"] == "CustomResourceDefinition"}
-    return [one for one in documents if one["kind"] in kinds]
+    """Return the custom resources whose CRDs are among the same documents."""
+    kinds = {item["spec"]["names"]["kind"] for item in documents if item["kind"] == "CustomResourceDefinition"}
+    return [item for item in documents if item["kind"] in kinds]
 
 
 def outside_of_namespaces(documents: list[Object]) -> list[Object]:
-    return [one for one in documents if one["kind"] != "Namespace" and "namespace" not in one["metadata"]]
+    """Return the cluster-scoped objects, except for Namespaces."""
+    return [item for item in documents if item["kind"] != "Namespace" and "namespace" not in item["metadata"]]

@@ -1,8 +1,10 @@
 """Reverts a node fault when it expires or its run dies.
 
-Started before the fault, in its own session so that it outlives the run, as `python -m
-holdfast_lab.node_fault_timer MARK RUN PLATFORM END SECONDS NODE...`. RUN is the caller's PID, END a method of
-NodeFaults.
+It is started before the fault, in its own session so that it outlives the run:
+
+    python -m holdfast_lab.node_fault_timer MARKER_FILE RUN_PID PLATFORM REVERT_METHOD SECONDS NODE...
+
+REVERT_METHOD is the name of a method of NodeFaults.
 """
 
 from __future__ import annotations
@@ -18,19 +20,20 @@ LOOK_EVERY_S = 0.5
 
 
 def main(arguments: list[str]) -> None:
-    """Wait for the deadline or the end of the run, whichever comes first, then end the fault."""
-    mark, run, platform, end, seconds, *nodes = arguments
+    """Wait until the fault expires or the test run dies, then revert the fault if it is still active."""
+    marker, run_pid, platform, revert_method, seconds, *nodes = arguments
     deadline = time.monotonic() + float(seconds)
-    # A process whose parent has ended is given to another one.
-    while Path(mark).exists() and time.monotonic() < deadline and os.getppid() == int(run):
+    # When the run dies, this process is reparented, so its parent PID changes.
+    while Path(marker).exists() and time.monotonic() < deadline and os.getppid() == int(run_pid):
         SYSTEM_CLOCK.sleep(LOOK_EVERY_S)
-    if not Path(mark).exists():
+    if not Path(marker).exists():
         return  # already reverted
-    from holdfast_lab import platforms  # late: most timers never need it, and it would take CPU from the measurement
+    # Imported late: most timers never need it, and the import would use CPU during the measurement.
+    from holdfast_lab import platforms
 
     faults = platforms.by_name(platform).node_faults
     for node in nodes:
-        getattr(faults, end)(node)
+        getattr(faults, revert_method)(node)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Faults of nodes that are containers; each arms its own end in a process that outlives the caller."""
+"""Faults for nodes that are containers. Each starts a timer process that reverts it even if the caller dies."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import Protocol
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import state_dir
 
-# A table of its own in the node: dropping it ends the cut. `ip link down` would lose the routes for good.
+# A separate nftables table disconnects a node, and deleting it reconnects it. `ip link down` would lose the routes.
 CUT_TABLE = "holdfast_cut"
 CUT = f"""
 table inet {CUT_TABLE} {{
@@ -25,74 +25,79 @@ table inet {CUT_TABLE} {{
 
 
 class Engine(Protocol):
-    """What a container engine must be able to do with the nodes of a cluster."""
+    """The operations on node containers that a container engine (Docker or podman) must provide."""
 
     @property
     def platform(self) -> str:
-        """Name of the platform, by which the timer finds it again."""
+        """The platform's name, which the timer process uses to find the cluster."""
 
     def names(self) -> Sequence[str]:
-        """All nodes, also those that are off."""
+        """Return the names of all nodes, including those that are powered off."""
 
     def running(self) -> Collection[str]:
-        """Nodes whose first process lives."""
+        """Return the names of the nodes whose container is running or paused."""
 
     def frozen(self) -> Collection[str]:
-        """Nodes that are paused."""
+        """Return the names of the paused nodes."""
 
     def kill(self, names: Sequence[str]) -> None:
-        """End nodes at once; returns when nothing of them runs any more."""
+        """Kill the nodes, and wait until all their processes have exited."""
 
     def start(self, names: Sequence[str]) -> None:
-        """Start nodes; one that runs is left alone."""
+        """Start the nodes that are not already running."""
 
     def pause(self, name: str) -> None:
-        """Stop every process of a node without ending it."""
+        """Suspend every process of a node."""
 
     def unpause(self, name: str) -> None:
-        """Let a paused node go on; one that is not paused is no error."""
+        """Resume a paused node. Does nothing if it is not paused."""
 
     def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        """Run a shell script in a node; detached: return at once and let it run."""
+        """Run a shell script in a node and return its output. With `detached`, run it in the background."""
 
 
-def _marks() -> Path:
+def _marker_folder() -> Path:
+    """Return the folder that holds a marker file for each active node fault."""
     return state_dir() / "faults"
 
 
-def _ended(end: str) -> None:
-    """Removes the marks of faults after they have ended: a caller that is killed earlier leaves them to the timer."""
-    for mark in _marks().glob(f"{end}-*"):
-        mark.unlink(missing_ok=True)
+def _cancel_timers(prefix: str) -> None:
+    """Cancel the revert timers whose marker files have this prefix, by deleting the files.
+
+    Call this only after reverting the fault, so that the timer still reverts it if the caller is killed first.
+    """
+    for marker in _marker_folder().glob(f"{prefix}-*"):
+        marker.unlink(missing_ok=True)
 
 
 @dataclass(frozen=True)
 class ContainerNodeFaults:
-    """See holdfast.clusters.base.NodeFaults."""
+    """Powers off, disconnects and freezes node containers. Implements `holdfast.clusters.base.NodeFaults`."""
 
     engine: Engine
 
-    def _known(self, name: str) -> str:
+    def _require_node(self, name: str) -> str:
+        """Return `name` if the cluster has a node with that name, and raise Refusal otherwise."""
         if name not in self.engine.names():
             raise Refusal(
                 f"There is no node {name} in this cluster.",
-                f"It has {', '.join(self.engine.names())}.",
+                f"Its nodes are {', '.join(self.engine.names())}.",
                 ExitCode.USAGE,
             )
         return name
 
-    def _arm(self, end: str, nodes: Sequence[str], back_after: float) -> None:
-        """Start a process of its own session that ends the fault when its time is over, or when we are gone.
+    def _start_revert_timer(self, revert_method: str, nodes: Sequence[str], back_after: float) -> None:
+        """Start a detached process that reverts the fault after `back_after` seconds, or when this process dies.
 
-        A file marks the fault and is removed when it ends, so that a late timer does not end the next fault.
+        A marker file exists while the fault is active, so that a late timer does not revert the next fault.
         """
-        _marks().mkdir(parents=True, exist_ok=True)
-        mark = _marks() / f"{end}-{'-'.join(nodes)}-{time.monotonic_ns()}"
-        mark.touch()
-        words = [str(mark), str(os.getpid()), self.engine.platform, end, str(back_after), *nodes]
+        _marker_folder().mkdir(parents=True, exist_ok=True)
+        marker = _marker_folder() / f"{revert_method}-{'-'.join(nodes)}-{time.monotonic_ns()}"
+        marker.touch()
+        arguments = [str(marker), str(os.getpid()), self.engine.platform, revert_method, str(back_after), *nodes]
         subprocess.Popen(
-            [sys.executable, "-m", "holdfast_lab.node_fault_timer", *words],
-            cwd=_marks(),
+            [sys.executable, "-m", "holdfast_lab.node_fault_timer", *arguments],
+            cwd=_marker_folder(),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
@@ -100,45 +105,49 @@ class ContainerNodeFaults:
         )
 
     def power_off(self, node: str, *, back_after: float) -> None:
-        self._arm("power_on", [self._known(node)], back_after)
+        """Kill a node's container. It is restarted after `back_after` seconds at the latest."""
+        self._start_revert_timer("power_on", [self._require_node(node)], back_after)
         self.engine.kill([node])
 
     def power_on(self, node: str) -> None:
-        self.engine.start([self._known(node)])
-        _ended(f"power_on-{node}")
+        self.engine.start([self._require_node(node)])
+        _cancel_timers(f"power_on-{node}")
 
     def is_powered(self, node: str) -> bool:
-        return self._known(node) in self.engine.running()
+        return self._require_node(node) in self.engine.running()
 
     def power_off_all(self, *, back_after: float) -> None:
-        self._arm("power_on", self.engine.names(), back_after)
+        """Kill all node containers. They are restarted after `back_after` seconds at the latest."""
+        self._start_revert_timer("power_on", self.engine.names(), back_after)
         self.engine.kill(self.engine.names())
 
     def power_on_all(self) -> None:
         self.engine.start(self.engine.names())
-        _ended("power_on")
+        _cancel_timers("power_on")
 
     def cut_off(self, node: str, *, back_after: float) -> None:
-        # The end is armed inside the node as well: it needs nobody outside.
-        end = f"sleep {back_after:.1f}; nft delete table inet {CUT_TABLE}"
-        self.engine.execute(self._known(node), f"setsid sh -c '{end}'", detached=True)
-        self._arm("reconnect", [node], back_after)
+        """Drop all network traffic to and from a node, for at most `back_after` seconds."""
+        # Also schedule the revert inside the node, so that it does not depend on the timer process.
+        revert_script = f"sleep {back_after:.1f}; nft delete table inet {CUT_TABLE}"
+        self.engine.execute(self._require_node(node), f"setsid sh -c '{revert_script}'", detached=True)
+        self._start_revert_timer("reconnect", [node], back_after)
         self.engine.execute(node, f"nft -f - <<'END'{CUT}END")
 
     def reconnect(self, node: str) -> None:
-        self.engine.execute(self._known(node), f"nft delete table inet {CUT_TABLE} 2>/dev/null || true")
-        _ended(f"reconnect-{node}")
+        self.engine.execute(self._require_node(node), f"nft delete table inet {CUT_TABLE} 2>/dev/null || true")
+        _cancel_timers(f"reconnect-{node}")
 
     def is_connected(self, node: str) -> bool:
-        return CUT_TABLE not in self.engine.execute(self._known(node), "nft list tables")
+        return CUT_TABLE not in self.engine.execute(self._require_node(node), "nft list tables")
 
     def freeze(self, node: str, *, back_after: float) -> None:
-        self._arm("unfreeze", [self._known(node)], back_after)
+        """Suspend every process of a node, for at most `back_after` seconds."""
+        self._start_revert_timer("unfreeze", [self._require_node(node)], back_after)
         self.engine.pause(node)
 
     def unfreeze(self, node: str) -> None:
-        self.engine.unpause(self._known(node))
-        _ended(f"unfreeze-{node}")
+        self.engine.unpause(self._require_node(node))
+        _cancel_timers(f"unfreeze-{node}")
 
     def is_frozen(self, node: str) -> bool:
-        return self._known(node) in self.engine.frozen()
+        return self._require_node(node) in self.engine.frozen()

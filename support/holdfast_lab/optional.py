@@ -1,4 +1,4 @@
-"""The optional programs that are installed in a cluster of the lab.
+"""Builds the optional programs for a local cluster, such as metrics-server and Jaeger.
 
 A program that is in the cache counts as added: every later `up` puts it into the cluster or the system that uses it.
 """
@@ -19,25 +19,28 @@ PROGRAMS = {
     METRICS_SERVER: programs.METRICS_SERVER,
     "jaeger": programs.JAEGER,
     "dapr": programs.DAPRD,
-    **{operator.name: operator for operator in programs.OPERATORS},  # a set-up is not delivered without its own
+    **{operator.name: operator for operator in programs.OPERATORS},  # required by the set-ups that use them
 }
 NAMES = (*PROGRAMS, *system_images.FETCHED)
 
 
 def is_added(name: str) -> bool:
-    """Whether it has been built or fetched for this host."""
+    """Return whether an optional program has been compiled or downloaded on this host."""
     if name in system_images.FETCHED:
         return system_images.environment_of(name).is_there()
     return programs.path_of(PROGRAMS[name], Folders.of_user()).exists()
 
 
 def add(names: Iterable[str], steps: Steps) -> None:
-    """Build those that are not there. One that cannot be built is told at once, and noted for `unavailable`."""
+    """Compile or download the optional programs that are not cached.
+
+    A failure does not raise. It is printed immediately, and recorded for `unavailable`.
+    """
     for name in names:
-        attempt(name, partial(_get, name, steps), steps)
+        attempt(name, partial(_download_or_compile, name, steps), steps)
 
 
-def _get(name: str, steps: Steps) -> None:
+def _download_or_compile(name: str, steps: Steps) -> None:
     if name in system_images.FETCHED:
         system_images.environment_of(name).install(steps)
     else:
@@ -45,5 +48,7 @@ def _get(name: str, steps: Steps) -> None:
 
 
 def refusal_for(name: str) -> Refusal:
-    """For a command that cannot do what was asked without this program."""
-    return Refusal(unavailable(name), "Everything that does not need it works without it.", ExitCode.BUILD_FAILED)
+    """Return the error for a command that cannot continue because this optional program is unavailable."""
+    return Refusal(
+        unavailable(name), "You can still run everything that does not need this program.", ExitCode.BUILD_FAILED
+    )

@@ -1,4 +1,4 @@
-"""The part of a delivery that runs beside the cluster. For a system without one, nothing is done or asked."""
+"""Manages an example system's external servers, which run outside Kubernetes. Does nothing if it has none."""
 
 from __future__ import annotations
 
@@ -18,33 +18,35 @@ from holdfast_lab.systems import ExampleSystem
 
 @dataclass(frozen=True)
 class OutsideParts:
-    """The servers that `outside` of a system's delivery.yaml lists."""
+    """The external servers that a system lists under `outside` in its delivery.yaml."""
 
     system: ExampleSystem
     platform: LabProvider
 
     @property
     def _servers(self) -> list[OutsideServer]:
-        listed = self.system.delivery.get("outside", {})
-        return [OutsideServer(name, self.system.folder / "outside", **entry) for name, entry in listed.items()]
+        entries = self.system.delivery.get("outside", {})
+        return [OutsideServer(name, self.system.folder / "outside", **entry) for name, entry in entries.items()]
 
     @property
-    def _place(self) -> Outside | None:
+    def _manager(self) -> Outside | None:
+        """The manager of the external servers, or None if the system has none or the platform cannot run them."""
         return self.platform.outside if self._servers and isinstance(self.platform, EmbeddedProvider) else None
 
     def digest(self) -> str:
-        """Of what the servers run."""
-        return (
-            cache.digest([self.system.folder / "outside", str(self.system.delivery["outside"])])
-            if self._servers
-            else ""
-        )
+        """Return a digest of the external servers' files and settings, or "" if the system has none."""
+        if not self._servers:
+            return ""
+        return cache.digest([self.system.folder / "outside", str(self.system.delivery["outside"])])
 
     def prepare(self, is_new: Callable[[], bool]) -> None:
-        """Before the manifests are applied. A new namespace gets new passwords, which old data would not take."""
-        if self._servers and not self._place:
+        """Check that the platform can run the external servers, and delete their data if the namespace is new.
+
+        Call this before applying the manifests. A new namespace gets new passwords, which would not match the old data.
+        """
+        if self._servers and not self._manager:
             raise Refusal(
-                f"{self.system.name} has servers beside the cluster, which {self.platform.name} cannot run.",
+                f"{self.system.name} needs servers outside the cluster, which {self.platform.name} cannot run.",
                 f"Use HOLDFAST_PLATFORM={EMBEDDED}.",
                 ExitCode.PLATFORM_FAILED,
             )
@@ -52,9 +54,10 @@ class OutsideParts:
             self.remove()
 
     def start(self, secrets: Callable[[], Values]) -> None:
-        if place := self._place:
+        """Start the external servers that are not ready. Raises Refusal on failure."""
+        if manager := self._manager:
             try:
-                place.start(self._servers, secrets())
+                manager.start(self._servers, secrets())
             except CommandFailed as failed:
                 raise Refusal(
                     f"The servers of {self.system.name} cannot be started: {failed.output.strip()}.",
@@ -63,12 +66,15 @@ class OutsideParts:
                 ) from failed
 
     def not_ready(self) -> list[str]:
-        return place.not_ready(self._servers) if (place := self._place) else []
+        """Return a message for each external server that is not ready."""
+        return manager.not_ready(self._servers) if (manager := self._manager) else []
 
     def stop(self) -> None:
-        if place := self._place:
-            place.stop(self._servers)
+        """Stop the external servers, keeping their data."""
+        if manager := self._manager:
+            manager.stop(self._servers)
 
     def remove(self) -> None:
-        if place := self._place:
-            place.remove(self._servers)
+        """Stop the external servers and delete their data."""
+        if manager := self._manager:
+            manager.remove(self._servers)

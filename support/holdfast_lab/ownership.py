@@ -9,43 +9,49 @@ from holdfast_lab.systems import LABEL, MADE_FOR, ExampleSystem, Object
 
 
 def is_ours(metadata: Object, system: ExampleSystem) -> bool:
-    """Whether a namespace or workload was delivered as part of this system."""
+    """Return whether a namespace or workload was deployed as part of this system."""
     return bool((metadata.get("labels") or {}).get(LABEL) == system.name)
 
 
 def is_made_for(metadata: Object, system: ExampleSystem) -> bool:
-    """Whether a namespace was delivered for the restored copies of this system."""
+    """Return whether a namespace was created for restoring this system's backups."""
     return bool((metadata.get("labels") or {}).get(MADE_FOR) == system.name)
 
 
 def pods_of(workloads: Sequence[Object], pods: Sequence[Object]) -> list[str]:
-    selectors = [one["spec"]["selector"]["matchLabels"].items() for one in workloads]
+    """Return the names of the pods that match the selector of any of these workloads."""
+    selectors = [workload["spec"]["selector"]["matchLabels"].items() for workload in workloads]
     labelled = [(pod["metadata"]["name"], pod["metadata"].get("labels", {}).items()) for pod in pods]
     return [name for name, labels in labelled if any(selector <= labels for selector in selectors)]
 
 
 def refuse_foreign_namespace(namespaces: Sequence[Object], system: ExampleSystem) -> None:
-    """Raises Refusal if a namespace of the system exists without holdfast's label. `namespaces`: their metadata."""
-    needed = [system.namespace, *([f"{system.namespace}-restore"] if system.delivery.get("restores") else [])]
-    foreign = [one["name"] for one in namespaces if not (is_ours(one, system) or is_made_for(one, system))]
+    """Raise Refusal if a namespace that the system needs already exists, but was not created for it by holdfast.
+
+    `namespaces` is the metadata of the cluster's namespaces.
+    """
+    needed = [system.namespace]
+    if system.delivery.get("restores"):
+        needed.append(f"{system.namespace}-restore")
+    foreign = [item["name"] for item in namespaces if not (is_ours(item, system) or is_made_for(item, system))]
     if taken := [name for name in needed if name in foreign]:
         raise Refusal(
-            f"{system.name} needs the namespace {taken[0]}, which exists and was not made by holdfast.",
-            "Move what lives there to another namespace and delete this one; nothing was changed.",
+            f"{system.name} needs the namespace {taken[0]}, which already exists and was not created by holdfast.",
+            "Move its contents to another namespace and delete it. Nothing was changed.",
             ExitCode.IN_THE_WAY,
         )
 
 
 def refuse_guests(workloads: Sequence[Object], system: ExampleSystem) -> None:
-    """Raises Refusal if deleting the system's namespace would also delete foreign workloads.
+    """Raise Refusal if deleting the system's namespace would also delete workloads that holdfast did not deploy.
 
-    In a delivery by an earlier release no workload has the label: there guests cannot be told apart.
+    Earlier releases did not label their workloads, so the check is skipped if no workload has the label.
     """
-    guests = [one["metadata"]["name"] for one in workloads if not is_ours(one["metadata"], system)]
-    if guests and len(guests) < len(workloads):
+    foreign = [workload["metadata"]["name"] for workload in workloads if not is_ours(workload["metadata"], system)]
+    if foreign and len(foreign) < len(workloads):
         raise Refusal(
-            f"The namespace {system.namespace} has to be removed, and holds workloads that holdfast did not deliver: "
-            f"{', '.join(guests)}.",
-            "Move them to another namespace; nothing was changed.",
+            f"The namespace {system.namespace} must be deleted, but contains workloads that holdfast did not deploy: "
+            f"{', '.join(foreign)}.",
+            "Move them to another namespace. Nothing was changed.",
             ExitCode.IN_THE_WAY,
         )

@@ -1,4 +1,4 @@
-"""The providers of the lab by name: k3d, kind and embedded."""
+"""Looks up the providers of local clusters: k3d, kind and embedded."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from holdfast_lab.provider import LabProvider
 
 
 def by_name(name: str) -> LabProvider:
-    """Returns the provider of a platform that `kubeconfigs` names."""
+    """Return the cluster provider for "k3d", "kind" or "embedded"."""
     return EmbeddedProvider() if name == EMBEDDED else DockerProvider(MAKERS[name])
 
 
 def default() -> str:
-    """Names the platform that has a cluster, else the first for which this host is equipped."""
-    made = (name for name, kubeconfig in kubeconfigs().items() if kubeconfig.exists())
-    equipped = (name for name in MAKERS if all(need.present for need in by_name(name).doctor()))
-    return next(chain(made, equipped), EMBEDDED)
+    """Return the name of the platform that already has a cluster, or else the first that this host can run."""
+    with_cluster = (name for name, kubeconfig in kubeconfigs().items() if kubeconfig.exists())
+    supported = (name for name in MAKERS if all(need.present for need in by_name(name).doctor()))
+    return next(chain(with_cluster, supported), EMBEDDED)

@@ -1,4 +1,4 @@
-"""What the library finds of the lab. Every command loads this module, so the rest of the lab is imported on use."""
+"""Registers the lab with the library. Every command loads this module, so it imports the rest of the lab lazily."""
 
 from __future__ import annotations
 
@@ -15,18 +15,20 @@ from holdfast_lab import ADDABLE, WITHOUT, kubeconfigs, why_absent
 if TYPE_CHECKING:
     from holdfast.kube import Cluster
 
-# How an option names small set-ups.
-_SETUPS: dict[str, Any] = {"dest": "setups", "action": "extend", "nargs": "+", "default": [], "metavar": "NAME"}
+# The argparse settings of the `--with` option.
+_SETUPS_OPTION: dict[str, Any] = {"dest": "setups", "action": "extend", "nargs": "+", "default": [], "metavar": "NAME"}
 
 
 class ShippedLab(Lab):
-    """The Lab that comes with holdfast."""
+    """Provides the local clusters, example systems and related commands that ship with holdfast."""
 
     run_hooks = "holdfast_lab.hooks:LabHooks"
 
     def add_commands(self, after: str, add: AddCommand) -> None:
-        if adding := {"init": _add_cluster_commands, "doctor": _add_kubectl, "catalogue": _add_prove}.get(after):
-            adding(add)
+        """Register the lab's subcommands that `--help` lists directly after the command `after`."""
+        registrations = {"init": _add_cluster_commands, "doctor": _add_kubectl_command, "catalogue": _add_prove_command}
+        if register := registrations.get(after):
+            register(add)
 
     def kubeconfigs(self) -> Mapping[str, Path]:
         return kubeconfigs()
@@ -42,18 +44,23 @@ class ShippedLab(Lab):
         return platforms.default()
 
     def delivered(self, cluster: Cluster) -> Mapping[str, str]:
+        """Return the namespace of each example system that is deployed in the cluster, by system name."""
         from holdfast_lab import systems
 
         return systems.delivered(cluster)
 
     def up_command(self, namespace: str) -> str:
+        """Return the command that deploys the example system for this namespace, or "" if there is none."""
         from holdfast_lab import systems
 
         system = systems.living_in(namespace)
         return f"holdfast up {system.option}" if system else ""
 
     def lacking(self, cluster: Cluster, namespace: str, tag: str) -> str:
-        """The profile of an example names its optional programs also where they were not added."""
+        """Return a skip reason if the example was deployed without the optional program that `tag` needs, or "".
+
+        The profile cannot show this, because it lists optional programs even if they were not added.
+        """
         program = next((name for name, needed_by in ADDABLE.items() if needed_by == tag), "")
         if not program:
             return ""
@@ -61,7 +68,10 @@ class ShippedLab(Lab):
         return why_absent(program) if program in annotations.get(WITHOUT, "").split(",") else ""
 
     def sabotages(self) -> Mapping[str, Sequence[tuple[str, str]]]:
-        """Every report lists them, also a team's, so the files are read without the code that applies them."""
+        """Return, for each promise id, the (name, description) of the sabotages that must break it.
+
+        Every report lists them, so this reads the catalogues without importing the code that applies sabotages.
+        """
         import yaml
 
         by_promise: dict[str, list[tuple[str, str]]] = {}
@@ -77,8 +87,8 @@ class ShippedLab(Lab):
 LAB = ShippedLab()
 
 
-def _late(name: str) -> Callable[[Namespace], int]:
-    """Returns the function of this name in `commands`, which is imported when it is called."""
+def _lazy_command(name: str) -> Callable[[Namespace], int]:
+    """Return a wrapper that imports `commands` only when called, and then runs its function `name`."""
 
     def run(options: Namespace) -> int:
         from holdfast_lab import commands
@@ -89,18 +99,25 @@ def _late(name: str) -> Callable[[Namespace], int]:
 
 
 def _prove(options: Namespace) -> int:
+    """Run `holdfast prove` and return its exit code. Arguments that look like paths are passed to behave."""
     from holdfast_lab import prove
 
     first, *others = options.sabotage
-    places = [word for word in others if "/" in word]  # no variant is called like a folder
-    return prove.prove([first, *(word for word in others if word not in places)], [*places, *options.behave])
+    paths = [argument for argument in others if "/" in argument]  # no sabotage has a slash in its name
+    names = [argument for argument in others if argument not in paths]
+    return prove.prove([first, *names], [*paths, *options.behave])
 
 
 def _add_cluster_commands(add: AddCommand) -> None:
-    up = add("up", "create or restart a local cluster, and deploy an example system to it", _late("up"))
-    up.add_argument("--system", help=f"example system to deploy, or `all` (without --with: {default_example()})")
+    """Register the subcommands `up`, `down` and `load`."""
+    up = add("up", "create or restart a local cluster, and deploy an example system to it", _lazy_command("up"))
     up.add_argument(
-        "--with", **_SETUPS, help="small set-ups to deploy (the examples' `setups`); others are scaled to zero"
+        "--system", help=f"example system to deploy, or `all` (default: {default_example()}, unless --with is given)"
+    )
+    up.add_argument(
+        "--with",
+        **_SETUPS_OPTION,
+        help="set-ups to deploy (small examples, such as patroni or kafka); all other set-ups are scaled to zero",
     )
     up.add_argument(
         "--add",
@@ -112,24 +129,26 @@ def _add_cluster_commands(add: AddCommand) -> None:
         help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(ADDABLE)}",
     )
     up.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
-    down = add("down", "remove the cluster; build results stay", _late("down")).add_mutually_exclusive_group()
-    down.add_argument("--purge", action="store_true", help="remove build results too")
-    down.add_argument("--with", **_SETUPS, help="remove only these small set-ups; the cluster stays")
-    load = add("load", "import container images into the nodes of the embedded cluster", _late("load"))
+    down_parser = add("down", "remove the local cluster, keeping cached programs and images", _lazy_command("down"))
+    down = down_parser.add_mutually_exclusive_group()
+    down.add_argument("--purge", action="store_true", help="also delete the cache (embedded platform only)")
+    down.add_argument("--with", **_SETUPS_OPTION, help="remove only these set-ups, and keep the cluster")
+    load = add("load", "import container images into the nodes of the embedded cluster", _lazy_command("load"))
     load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
 
 
-def _add_kubectl(add: AddCommand) -> None:
-    kubectl = add("kubectl", "run kubectl in the cluster", _late("run_kubectl"), verbatim=True)
+def _add_kubectl_command(add: AddCommand) -> None:
+    kubectl = add("kubectl", "run kubectl against the selected cluster", _lazy_command("run_kubectl"), verbatim=True)
     kubectl.add_argument("arguments", nargs=REMAINDER)
 
 
-def _add_prove(add: AddCommand) -> None:
+def _add_prove_command(add: AddCommand) -> None:
     prove = add("prove", "sabotage an example system, and check that the tests fail and name the cause", _prove)
     prove.add_argument(
         "sabotage",
         nargs="+",
-        help="id of a sabotage; name of a system; `all`; or `harmless` for what must stay green. "
-        "Harmless ones are tried together. Arguments for behave, such as a folder of features, choose scenarios",
+        help="a sabotage's id; a system's name, for all its sabotages; `all`; or `harmless`, for the changes that "
+        "must not fail any test. Compatible harmless changes are applied together. To select scenarios, add "
+        "arguments for behave, such as a folder of features",
     )
     prove.set_defaults(behave=[])

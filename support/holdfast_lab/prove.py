@@ -1,6 +1,6 @@
-"""`holdfast prove`: breaks a reference system on purpose and demands that its promises turn red, cause named.
+"""`holdfast prove`: breaks an example system on purpose, and checks that the tests fail and name the cause.
 
-Harmless variants are applied in the same way, several at once, and everything must stay green.
+Harmless variants are applied in the same way, several at once, and must not make any test fail.
 """
 
 from __future__ import annotations
@@ -31,24 +31,25 @@ from holdfast_lab import bring_up, delivery, platforms, provision, reservation, 
 from holdfast_lab.sabotage import Sabotage, Saboteur, catalogue, together
 
 HARMLESS = "harmless"
-# Length of a message in the table; the whole one is in the report.
+# Messages are cut to this length on the console. The report has the full text.
 SHOWN = 300
-# A cause that stands further down is one that a person still has to search for.
+# The cause must appear within this many lines of a message. Further down, a reader would have to search for it.
 FIRST_LINES = 10
 
 
 @dataclass
 class PromiseOutcome:
-    """What the scenarios of one promise said while the system was broken."""
+    """The results of one promise's scenarios while a sabotage was applied."""
 
     statuses: list[str] = field(default_factory=list)
     messages: list[str] = field(default_factory=list)
-    cut: list[str] = field(default_factory=list)  # the whole text of messages that were shortened
-    of_steps: list[str] = field(default_factory=list)  # of a second red step, the scenario's message has only one line
+    cut: list[str] = field(default_factory=list)  # the full text of messages that were shortened
+    # The scenario's message has only one line for each failed step after the first, so keep the steps' messages too.
+    of_steps: list[str] = field(default_factory=list)
 
     @property
     def red(self) -> bool:
-        """Some scenario failed: an error of the suite or a skip is not red."""
+        """Whether any scenario failed. Errors, inconclusive results and skips do not count."""
         return "failed" in self.statuses
 
 
@@ -71,6 +72,7 @@ def outcomes(results: Path) -> dict[str, PromiseOutcome]:
 
 
 def _unshortened_messages(stored: dict[str, Any], results: Path) -> list[str]:
+    """Return the full text of an Allure result's shortened failure messages, read from its attachments."""
     messages = []
     for part in (stored, *stored.get("steps", ())):
         for attachment in part.get("attachments", ()):
@@ -79,122 +81,160 @@ def _unshortened_messages(stored: dict[str, Any], results: Path) -> list[str]:
     return messages
 
 
-def _plain(text: str) -> str:
+def _normalize(text: str) -> str:
+    """Lowercase the text and collapse its whitespace, for comparison."""
     return " ".join(text.lower().split())
 
 
-def _first(message: str) -> str:
+def _first_lines(message: str) -> str:
     return "\n".join(message.splitlines()[:FIRST_LINES])
 
 
-def judge(sabotage: Sabotage, seen: dict[str, PromiseOutcome], promises: Iterable[str]) -> list[str]:
-    """What is missing from a proof: promises that stayed green, and a cause that nobody named; empty when proved."""
-    complaints = [
-        f"{promise} stayed {'/'.join(seen[promise].statuses) if promise in seen else 'unchecked'}"
-        for promise in promises
-        if promise not in seen or not seen[promise].red
-    ]
-    messages = [_first(message) for one in seen.values() for message in (*one.messages, *one.cut, *one.of_steps)]
-    if not any(_plain(sabotage.named_cause) in _plain(message) for message in messages):
-        complaints.append(f"no message names the cause {sabotage.named_cause!r} in its first {FIRST_LINES} lines")
-    return complaints
+def judge(sabotage: Sabotage, results: dict[str, PromiseOutcome], promises: Iterable[str]) -> list[str]:
+    """Return the reasons why a sabotage does not count as caught, or an empty list if it was caught.
+
+    Each of `promises` must have failed, and some failure message must name the cause in its first lines.
+    """
+    problems: list[str] = []
+    for promise in promises:
+        if promise not in results:
+            problems.append(f"{promise} was not tested")
+        elif not results[promise].red:
+            problems.append(f"{promise} did not fail (status: {'/'.join(results[promise].statuses)})")
+    messages: list[str] = []
+    for outcome in results.values():
+        messages += [*outcome.messages, *outcome.cut, *outcome.of_steps]
+    if not any(_normalize(sabotage.named_cause) in _normalize(_first_lines(message)) for message in messages):
+        problems.append(f"no message names the cause {sabotage.named_cause!r} in its first {FIRST_LINES} lines")
+    return problems
 
 
-def judge_harmless(seen: dict[str, PromiseOutcome], code: int) -> list[str]:
-    """What speaks against a variant that must change nothing: promises that did not stay green, or the run's end."""
-    complaints = [f"{promise} is {'/'.join(sorted(statuses))}" for promise, statuses in _turned(seen).items()]
-    return complaints or ([f"the run ended with {code}"] if code != ExitCode.OK else [])
+def judge_harmless(results: dict[str, PromiseOutcome], exit_code: int) -> list[str]:
+    """Return a message for each promise that did not pass after a harmless change, or else for a non-zero exit code."""
+    problems: list[str] = []
+    for promise, statuses in _unsuccessful_statuses(results).items():
+        problems.append(f"{promise} did not pass (status: {'/'.join(sorted(statuses))})")
+    if not problems and exit_code != ExitCode.OK:
+        problems.append(f"the run ended with exit code {exit_code}")
+    return problems
 
 
-def _turned(seen: dict[str, PromiseOutcome]) -> dict[str, set[str]]:
-    """The promises that did not stay green, with what became of them."""
-    turned = {promise: set(outcome.statuses) - {"passed", "skipped"} for promise, outcome in seen.items()}
-    return {promise: statuses for promise, statuses in turned.items() if statuses}
+def _unsuccessful_statuses(results: dict[str, PromiseOutcome]) -> dict[str, set[str]]:
+    """Return the statuses other than passed and skipped, for each promise that has any."""
+    by_promise = {promise: set(outcome.statuses) - {"passed", "skipped"} for promise, outcome in results.items()}
+    return {promise: statuses for promise, statuses in by_promise.items() if statuses}
 
 
-def prove(wanted: Sequence[str], selection: Sequence[str] = (), home: Path = systems.SHIPPED) -> int:
-    """Prove variants: see `variants` for the words. `selection`: words for behave; only these scenarios are run.
+def prove(selectors: Sequence[str], selection: Sequence[str] = (), home: Path = systems.SHIPPED) -> int:
+    """Apply each requested sabotage or harmless change, run the tests, and revert it.
 
-    Returns 0 when each broken one was caught with its cause named and each harmless one stayed green, else 1.
+    See `variants` for the syntax of `selectors`. `selection` holds behave arguments that limit the scenarios. Return 0
+    if every sabotage was caught with its cause named and no harmless change failed a test, otherwise 1.
     """
     steps = Steps()
     name = choice.settle(steps.say).platform.name
     if name == EXISTING:
         raise Refusal(
-            "Sabotages are for the reference systems only: this cluster is somebody else's.",
+            "`holdfast prove` only sabotages example systems on a local cluster, but an existing cluster is selected.",
             "Use the embedded platform: HOLDFAST_PLATFORM=embedded.",
             ExitCode.UNSAFE_TARGET,
         )
-    platform, chosen = platforms.by_name(name), runs(variants(wanted, home))
+    platform, planned_runs = platforms.by_name(name), runs(variants(selectors, home))
     proved = []
-    with reservation.reserved_for(f"the proof of {' '.join(wanted)}", steps.say):
-        needed = dict.fromkeys(system for system, _ in chosen)
-        _add_programs(chosen, selection, steps)
+    with reservation.reserved_for(f"the proof of {' '.join(selectors)}", steps.say):
+        needed = dict.fromkeys(system for system, _ in planned_runs)
+        _add_programs(planned_runs, selection, steps)
         platform.up(len(platform.status().nodes) or 3, lambda: delivery.archives(needed, steps))
-        for system, group in groupby(chosen, key=lambda one: one[0]):
+        for system, group in groupby(planned_runs, key=lambda planned: planned[0]):
             with delivery.only_awake(system, platform, steps):
                 try:
-                    proved += [_prove(tried, Saboteur(system, platform, steps), selection) for _, tried in group]
+                    proved += [
+                        _prove_group(sabotages, Saboteur(system, platform, steps), selection) for _, sabotages in group
+                    ]
                 finally:
                     delivery.deliver(system, platform, steps)
     return ExitCode.OK if all(proved) else ExitCode.PROMISE_BROKEN
 
 
 def _add_programs(
-    chosen: Iterable[tuple[systems.ExampleSystem, Sequence[Sabotage]]],
+    planned_runs: Iterable[tuple[systems.ExampleSystem, Sequence[Sabotage]]],
     selection: Sequence[str],
     steps: Steps,
 ) -> None:
-    """Before anything is broken: a sabotage may aim at an optional program, and a skipped scenario proves nothing."""
-    for system, tried in chosen:
+    """Build the optional programs that the planned runs need.
+
+    This must happen first: a sabotage may target an optional program, and a skipped scenario proves nothing.
+    """
+    for system, sabotages in planned_runs:
         bring_up.deliverable([system], steps)
         if system.home in (systems.SHIPPED, systems.SETUPS):
-            one = tried[0]
-            profile = load_profile(_profile_of(one) or system.name)
-            words = [*(["--tags", _tags(one.must_fail)] if one.must_fail else []), *selection]
-            scenarios = provision.chosen_scenarios(words, [profile])
-            provision.add_programs(scenarios, steps, also_for_smoke=bool(one.must_fail))
+            sabotage = sabotages[0]
+            profile = load_profile(_profile_path(sabotage) or system.name)
+            tag_flags = ["--tags", _tag_expression(sabotage.must_fail)] if sabotage.must_fail else []
+            scenarios = provision.chosen_scenarios([*tag_flags, *selection], [profile])
+            provision.add_programs(scenarios, steps, also_for_smoke=bool(sabotage.must_fail))
 
 
-def variants(wanted: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.ExampleSystem, Sabotage]]:
-    """The variants that are asked for, each with the system that ships it.
+def variants(selectors: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.ExampleSystem, Sabotage]]:
+    """Return the selected sabotages and harmless changes, each with its system, sorted by system name.
 
-    A word is an id, with its suffix or its system for one system's alone; the name of a system for all that breaks it,
-    `all` for this of every system, or `harmless` for all that break nothing. Raises Refusal for any other.
-    A set-up that is `only_by_name` is meant only by its own name, or by that of one of its variants.
+    A selector is one of the following. Anything else raises Refusal.
+
+    - An id. Append `.SUFFIX` or `.SYSTEM` to select it in only one system.
+    - A system's name, for all its sabotages.
+    - `all`, for the sabotages of every system.
+    - `harmless`, for all harmless changes.
+
+    A set-up with `only_by_name` is selected only by its own name, or by the full name of one of its variants.
     """
-    words: dict[str, list[tuple[systems.ExampleSystem, Sabotage]]] = {}
+    by_selector: dict[str, list[tuple[systems.ExampleSystem, Sabotage]]] = {}
     for system in systems.every(home):
-        for one in catalogue(system).values():
-            own = (one.name, f"{one.id}.{system.name}", system.name) if one.must_fail else (one.name,)
-            shared = (one.id, systems.ALL if one.must_fail else HARMLESS)
-            for word in own if system.only_by_name else (*own, *shared):
-                words.setdefault(word, []).append((system, one))
-    if unknown := [word for word in wanted if word not in words]:
-        near = difflib.get_close_matches(unknown[0], words, n=3, cutoff=0.0)
-        raise Refusal(f"There is no sabotage {unknown[0]}.", f"The nearest are {', '.join(near)}.", ExitCode.USAGE)
-    found = {(system.name, one.name): (system, one) for word in wanted for system, one in words[word]}
-    return sorted(found.values(), key=lambda variant: variant[0].name)  # system by system
+        for sabotage in catalogue(system).values():
+            for selector in _selectors_for(system, sabotage):
+                by_selector.setdefault(selector, []).append((system, sabotage))
+    selected: dict[tuple[str, str], tuple[systems.ExampleSystem, Sabotage]] = {}
+    for selector in selectors:
+        if selector not in by_selector:
+            similar = ", ".join(difflib.get_close_matches(selector, by_selector, n=3, cutoff=0.0))
+            raise Refusal(f"There is no sabotage {selector}.", f"The closest matches are {similar}.", ExitCode.USAGE)
+        for system, sabotage in by_selector[selector]:
+            selected[system.name, sabotage.name] = (system, sabotage)
+    return sorted(selected.values(), key=lambda variant: variant[0].name)
+
+
+def _selectors_for(system: systems.ExampleSystem, sabotage: Sabotage) -> list[str]:
+    """Return every argument of `holdfast prove` that selects this sabotage."""
+    selectors = [sabotage.name]
+    if sabotage.must_fail:
+        selectors += [f"{sabotage.id}.{system.name}", system.name]
+    if not system.only_by_name:
+        selectors += [sabotage.id, systems.ALL if sabotage.must_fail else HARMLESS]
+    return selectors
 
 
 def runs(
     chosen: Iterable[tuple[systems.ExampleSystem, Sabotage]],
 ) -> list[tuple[systems.ExampleSystem, list[Sabotage]]]:
-    """What is tried in one run each: a broken variant alone, harmless ones with all that they agree with."""
-    found: list[tuple[systems.ExampleSystem, list[Sabotage]]] = []
-    for system, one in chosen:
-        fitting = (tried for owner, tried in found if owner == system and all(map(one.agrees_with, tried)))
-        if (beside := next(fitting, None)) is None:
-            found.append((system, [one]))
+    """Group variants into test runs. Each sabotage runs alone, and compatible harmless changes share a run."""
+    groups: list[tuple[systems.ExampleSystem, list[Sabotage]]] = []
+    for system, variant in chosen:
+        for group_system, group in groups:
+            if group_system == system and all(map(variant.agrees_with, group)):
+                group.append(variant)
+                break
         else:
-            beside.append(one)
-    return found
+            groups.append((system, [variant]))
+    return groups
 
 
-def _prove(tried: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[str]) -> bool:
+def _prove_group(group: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[str]) -> bool:
+    """Apply a group of variants, run the tests, revert the variants, and record the result.
+
+    Return whether the tests behaved as expected: they caught the sabotage, or passed despite the harmless changes.
+    """
     system, platform, steps = saboteur.system, saboteur.platform, saboteur.steps
-    sabotage = together(tried)
-    if not sabotage.overlays:  # which are delivered in its place
+    sabotage = together(group)
+    if not sabotage.overlays:  # with overlays, `apply` deploys the system itself
         delivery.deliver(system, platform, steps)
     promises = [promise for promise in sabotage.must_fail if promise in scenarios_by_promise()]
     if sabotage.must_fail and not promises:
@@ -203,55 +243,69 @@ def _prove(tried: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[st
     run_dir = folders.new_run_dir(sabotage.id.lower())
     environment = {
         folders.RUN_DIR_VARIABLE: str(run_dir),
-        "HOLDFAST_PROFILE": _profile_of(sabotage) or system.as_variant(*sabotage.overlays).profile(run_dir),
+        "HOLDFAST_PROFILE": _profile_path(sabotage) or system.as_variant(*sabotage.overlays).profile(run_dir),
     }
-    # A harmless variant leaves everything green that its profile promises.
-    concerned = ["--tags", _tags(promises)] if promises else []
+    # A harmless variant runs every scenario of its profile, and all must pass.
+    tag_flags = ["--tags", _tag_expression(promises)] if promises else []
     try:
         saboteur.apply(sabotage)
-        code = run.behave([*concerned, *selection], environment)
-        if code == ExitCode.INTERRUPTED:
+        exit_code = run.behave([*tag_flags, *selection], environment)
+        if exit_code == ExitCode.INTERRUPTED:
             raise KeyboardInterrupt
     finally:
         saboteur.remove(sabotage)
-    seen = outcomes(run_dir / "results")
-    complaints = judge(sabotage, seen, promises) if promises else judge_harmless(seen, code)
-    _tell(sabotage, seen, complaints, steps)
-    red = [f"{promise}: {text}" for promise, one in sorted(seen.items()) for text in (*one.messages, *one.of_steps)]
-    several = complaints and len(tried) > 1
-    if several:
-        steps.say(f"Nobody knows which of them it was. Try them one by one: {_one_by_one(tried, _turned(seen))}")
-    for one in () if several or selection else tried:  # a part of the scenarios proves nothing for the catalogue
-        keep_proof(one.name, not complaints, complaints or ([_naming(sabotage, red)] if promises else []))
-    if not complaints:
-        shutil.rmtree(run_dir, ignore_errors=True)  # the newest run is that of a healthy system again
-    return not complaints
+    results = outcomes(run_dir / "results")
+    problems = judge(sabotage, results, promises) if promises else judge_harmless(results, exit_code)
+    _print_result(sabotage, results, problems, steps)
+    failures: list[str] = []
+    for promise, outcome in sorted(results.items()):
+        failures.extend(f"{promise}: {text}" for text in (*outcome.messages, *outcome.of_steps))
+    if problems and len(group) > 1:
+        commands = _retry_commands(group, _unsuccessful_statuses(results))
+        steps.say(f"Any of these changes may have caused the failure. Try them one by one: {commands}")
+    elif not selection:  # a run of only some scenarios does not count as a proof for the catalogue
+        details = problems
+        if promises and not problems:
+            details = [_find_message_with_cause(sabotage, failures)]
+        for variant in group:
+            keep_proof(variant.name, not problems, details)
+    if not problems:
+        shutil.rmtree(run_dir, ignore_errors=True)  # so that the latest run is one of a healthy system again
+    return not problems
 
 
-def _profile_of(sabotage: Sabotage) -> str:
-    """The file of its own profile, if it has one; catalogues name it from the root of the checkout."""
-    return sabotage.profile and str(examples_dir().parent / sabotage.profile.removeprefix("support/"))
+def _profile_path(sabotage: Sabotage) -> str:
+    """Return the path of the sabotage's own profile, or "" if it has none.
+
+    Catalogues give this path relative to the root of the checkout.
+    """
+    if not sabotage.profile:
+        return ""
+    return str(examples_dir().parent / sabotage.profile.removeprefix("support/"))
 
 
-def _tags(promises: Iterable[str]) -> str:
+def _tag_expression(promises: Iterable[str]) -> str:
+    """Return a behave tag expression that selects the scenarios of any of these promises."""
     return " or ".join(f"@{promise}" for promise in promises)
 
 
-def _one_by_one(tried: Sequence[Sabotage], turned: Collection[str]) -> str:
-    """The commands, each with only the scenarios that were not green."""
-    tags = f' --tags "{_tags(sorted(turned))}"' if turned else ""
-    return "; ".join(f"holdfast prove {one.id}{tags}" for one in tried)
+def _retry_commands(group: Sequence[Sabotage], failed_promises: Collection[str]) -> str:
+    """Return shell commands that retry each variant separately, running only the promises that did not pass."""
+    tags = f' --tags "{_tag_expression(sorted(failed_promises))}"' if failed_promises else ""
+    return "; ".join(f"holdfast prove {variant.id}{tags}" for variant in group)
 
 
-def _naming(sabotage: Sabotage, red: Sequence[str]) -> str:
-    """Of the red messages the one that names the cause."""
-    return next((words for words in red if _plain(sabotage.named_cause) in _plain(words)), "")
+def _find_message_with_cause(sabotage: Sabotage, failures: Sequence[str]) -> str:
+    """Return the first failure message that names the sabotage's cause, or "" if none does."""
+    return next((message for message in failures if _normalize(sabotage.named_cause) in _normalize(message)), "")
 
 
-def _tell(sabotage: Sabotage, seen: dict[str, PromiseOutcome], complaints: list[str], steps: Steps) -> None:
-    proved = "caught" if sabotage.must_fail else "everything stayed green"
-    verdict = f"NOT PROVED: {'; '.join(complaints)}" if complaints else proved
+def _print_result(sabotage: Sabotage, results: dict[str, PromiseOutcome], problems: list[str], steps: Steps) -> None:
+    """Print whether the tests behaved as expected under the sabotage, followed by each failure message."""
+    proved = "caught" if sabotage.must_fail else "no test failed"
+    verdict = f"NOT PROVED: {'; '.join(problems)}" if problems else proved
     steps.say(f"{sabotage.id} ({sabotage.change}): {verdict}")
-    for promise, outcome in sorted(seen.items()):
+    for promise, outcome in sorted(results.items()):
         for message in outcome.messages:
-            steps.say(f"  {promise} red: {' | '.join(message.strip().splitlines())[:SHOWN]}")
+            summary = " | ".join(message.strip().splitlines())[:SHOWN]
+            steps.say(f"  {promise} failed: {summary}")

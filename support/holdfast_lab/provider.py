@@ -1,4 +1,4 @@
-"""The protocol of a provider that makes and removes its cluster."""
+"""The protocol for providers that create and remove a local cluster."""
 
 from __future__ import annotations
 
@@ -10,24 +10,24 @@ from holdfast.clusters.base import Archives, ClusterProvider, NodeFaults, NodeSt
 
 
 class LabProvider(ClusterProvider, Protocol):
-    """Provides a cluster that holdfast owns. Only to such a cluster are examples delivered."""
+    """Provides a cluster that holdfast owns. Example systems are deployed only to such clusters."""
 
     @property
     def kubeconfig(self) -> Path:
-        """The file that opens the cluster, once it is made."""
+        """The path of the cluster's kubeconfig. The file exists once the cluster has been created."""
 
     @property
     def node_faults(self) -> NodeFaults:
-        """The faults of its nodes."""
+        """The interface for powering off, disconnecting and freezing the cluster's nodes."""
 
     def nodes(self) -> Sequence[NodeState]:
-        """The nodes of `status`, without asking the cluster."""
+        """Return the state of each node, without calling the Kubernetes API."""
 
     def up(self, nodes: int, archives: Archives = tuple) -> None:
-        """Bring the cluster up or repair it, with the images of `archives()` in it; quick when it runs.
+        """Create or repair the cluster, and load the images that `archives()` returns.
 
-        Raises Refusal.
+        This is quick if the cluster is already running. Raises Refusal on failure.
         """
 
     def down(self, *, purge: bool = False) -> None:
-        """Remove the cluster; with purge its build results too."""
+        """Remove the cluster. With `purge`, also delete its cached programs and images."""

@@ -1,4 +1,4 @@
-"""Gets the optional programs that the scenarios of a run need."""
+"""Builds and installs the optional programs that a run's scenarios need."""
 
 from __future__ import annotations
 
@@ -20,25 +20,29 @@ from holdfast_lab.provider import LabProvider
 
 
 def chosen_scenarios(arguments: Sequence[str], profiles: Collection[Profile]) -> list[set[str]]:
-    """The tags of each scenario that behave will choose with these arguments and that one of the profiles promises."""
-    named = selection.named_features(arguments)
-    found = [feature for file, feature in named if any(runs_for(file, one) for one in profiles)]
-    return chosen_tags(found, selection.settings_of(arguments))
+    """Return the tags of each scenario that these behave arguments select and that applies to one of the profiles."""
+    features = selection.named_features(arguments)
+    applicable = [feature for file, feature in features if any(runs_for(file, profile) for profile in profiles)]
+    return chosen_tags(applicable, selection.settings_of(arguments))
 
 
 def add_programs(scenarios: Collection[Set[str]], steps: Steps, *, also_for_smoke: bool = False) -> None:
-    """Builds what these scenarios need; `up` and the delivery then install it."""
+    """Build the optional programs that these scenarios (sets of tags) need, for the next `up` to install."""
     bring_up.add(needed_by(scenarios, ADDABLE, also_for_smoke=also_for_smoke), steps)
 
 
 def catch_up(scenarios: Collection[Set[str]], profiles: Collection[str], platform: LabProvider) -> None:
-    """Builds and installs what `holdfast test` has not added, after behave has started."""
+    """Build and install the optional programs that are still missing after behave has started.
+
+    `scenarios` holds each scenario's tags. Does nothing without root.
+    """
     if not bring_up.can_add():
         return
     steps = Steps()
 
     def install(name: str) -> None:
-        with _changing(steps):
+        """Build an optional program and, if that succeeds, update the cluster and systems to use it."""
+        with _installation_lock(steps):
             optional.add([name], steps)
             if optional.is_added(name):
                 bring_up.up(lambda: systems.among(profiles), len(platform.status().nodes), platform, steps)
@@ -48,8 +52,11 @@ def catch_up(scenarios: Collection[Set[str]], profiles: Collection[str], platfor
             attempt(name, partial(install, name), steps)
 
 
-def _changing(steps: Steps) -> AbstractContextManager[None]:
-    """`holdfast test` holds the cluster's lock for its behave, whose workers then take turns."""
+def _installation_lock(steps: Steps) -> AbstractContextManager[None]:
+    """Return the lock to hold while installing a program into the cluster.
+
+    Under `holdfast test`, the parent process has already reserved the cluster, so its workers share a second lock.
+    """
     if reservation.HELD_VARIABLE in os.environ:
         return locks.alone(state_dir() / "adding.lock")
     return reservation.reserved_for(reservation.UP, steps.say)

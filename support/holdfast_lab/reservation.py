@@ -1,4 +1,4 @@
-"""Reserves the lab's cluster for one command at a time. An existing cluster has its Lease instead."""
+"""Reserves the local cluster for one command at a time. Runs on an existing cluster use a Lease instead."""
 
 from __future__ import annotations
 
@@ -15,23 +15,25 @@ HELD_VARIABLE = "HOLDFAST_CLUSTER_HELD"  # tells a child process that its parent
 
 
 @contextmanager
-def reserved_for(doing: str, say: Callable[[str], object]) -> Iterator[None]:
-    """Reserves the cluster for `up`, a run or a proof, and for the processes that these start.
+def reserved_for(activity: str, report: Callable[[str], object]) -> Iterator[None]:
+    """Reserve the cluster for this process and its children. `activity` describes the command in messages.
 
-    Waits for a running `up`. Raises Refusal during a run or proof, whose results a change would falsify.
+    Waits if `holdfast up` holds the cluster. Raises Refusal if a test run or a proof holds it, because changing the
+    cluster would distort their results.
     """
 
-    def met(holder: str) -> None:
+    def on_contention(holder: str) -> None:
+        """Report that we are waiting for the lock's holder, or raise Refusal if it is not one to wait for."""
         if not holder.startswith((UP, UNNAMED)):
             raise Refusal(
-                f"The cluster is in use: {holder} is at work, and {doing} would change what it finds.",
-                "Wait until it has ended, or end it with Ctrl-C.",
+                f"The cluster is in use by {holder}, and {activity} would interfere with it.",
+                "Wait for it to finish, or stop it with Ctrl-C.",
                 ExitCode.IN_THE_WAY,
             )
-        say(f"{holder} is at work; waiting for it")
+        report(f"waiting for {holder} to finish")
 
     try:
-        with alone(state_dir() / "in-use.lock", doing, met):
+        with alone(state_dir() / "in-use.lock", activity, on_contention):
             os.environ[HELD_VARIABLE] = "1"
             try:
                 yield

@@ -17,16 +17,19 @@ from holdfast_lab import delivery, kubectl
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ExampleSystem, read_yaml
 
-# Seconds that a restart of broken workloads may take; some never become ready, which is the point of them.
+# Timeout for restarting a sabotaged workload. Some never become ready, by design.
 ROLLOUT_S = 75
-SCRIPT_S = 180.0  # seconds that a script in a container may take: a role may have to change hands several times
-SWITCHES = "SABOTAGE"  # the setting that holds them, unless delivery.yaml names another
+SCRIPT_S = 180.0  # timeout for a script in a container, which may have to wait for several failovers
+SWITCHES = "SABOTAGE"  # the ConfigMap key that turns on an application's built-in bugs; delivery.yaml can override it
 Object = dict[str, Any]
 
 
 @dataclass(frozen=True)
 class Sabotage:
-    """One change that breaks promises, or none where `must_fail` is empty; see sabotages/ of the system."""
+    """A deliberate change to an example system, from its sabotages/ folder.
+
+    It must break the promises in `must_fail`. If that is empty, the change is harmless and must break none.
+    """
 
     id: str
     change: str
@@ -38,44 +41,50 @@ class Sabotage:
     # Workloads that read the change at startup; for a switch, by default all that read switches.
     restart: tuple[str, ...] = ()
     strains: str = ""  # the resource it stresses; two variants that stress the same one are not combined
-    profile: str = ""  # a file of this project by which it is proved; empty: the profile of the system
-    spoils_data: bool = False  # whether what it does stays in stored data: the system is then delivered again
-    overlays: tuple[str, ...] = ()  # folders beside the catalogue by which the system is delivered in another way
-    suffix: str = ""  # tells it from another system's sabotage with the same id
+    profile: str = ""  # the path of the profile to test with; defaults to the system's profile
+    spoils_data: bool = False  # whether it corrupts stored data, so that the system must be redeployed afterwards
+    overlays: tuple[str, ...] = ()  # folders under sabotages/ that change how the system is deployed
+    suffix: str = ""  # distinguishes it from other sabotages with the same id
 
     @property
     def name(self) -> str:
-        """By which it is proved alone, and under which its proof is kept."""
+        """The id with its suffix, if any. It selects this sabotage in `holdfast prove`, and names its
+        stored result.
+        """
         return f"{self.id}.{self.suffix}" if self.suffix else self.id
 
     def agrees_with(self, other: Sabotage) -> bool:
-        """Whether both are harmless and can be there at once: neither sets what the other one sets."""
-        harmless, alike = not (self.must_fail or other.must_fail), self.profile == other.profile
-        strained = bool(self.strains) and self.strains == other.strains
-        return harmless and alike and not strained and not set(_set_by(self)) & set(_set_by(other))
+        """Return whether both changes are harmless and can be applied together without conflict."""
+        if self.must_fail or other.must_fail or self.profile != other.profile:
+            return False
+        if self.strains and self.strains == other.strains:
+            return False
+        return set(_changed_paths(self)).isdisjoint(_changed_paths(other))
 
 
-def _set_by(sabotage: Sabotage) -> Iterator[tuple[str, ...]]:
+def _changed_paths(sabotage: Sabotage) -> Iterator[tuple[str, ...]]:
+    """Yield the key path of every field or setting that a sabotage changes."""
     for step in sabotage.steps:
         match step:
             case {"patch": {"kind": kind, "name": name, "body": body}}:
-                yield from _places(body, (kind, name))
+                yield from _leaf_paths(body, (kind, name))
             case {"settings": settings}:
-                yield from _places(settings, ("settings",))
+                yield from _leaf_paths(settings, ("settings",))
             case {"database_config": settings}:
-                yield from _places(settings, ("database_config",))
+                yield from _leaf_paths(settings, ("database_config",))
 
 
-def _places(body: Any, above: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+def _leaf_paths(body: Any, prefix: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+    """Yield the key path of every leaf in a nested dict, each starting with `prefix`."""
     if not isinstance(body, dict):
-        yield above
+        yield prefix
         return
     for key, value in body.items():
-        yield from _places(value, (*above, key))
+        yield from _leaf_paths(value, (*prefix, key))
 
 
 def together(variants: Sequence[Sabotage]) -> Sabotage:
-    """Variants that agree with each other as one, which has all their changes."""
+    """Combine compatible variants into one that makes all their changes."""
     first, *others = variants
     if not others:
         return first
@@ -91,24 +100,34 @@ def together(variants: Sequence[Sabotage]) -> Sabotage:
 
 
 def catalogue(system: ExampleSystem) -> dict[str, Sabotage]:
-    """All variants that a system ships, those that break promises first. By id; a second of one id by its name."""
+    """Load a system's sabotages, followed by its harmless changes.
+
+    The keys are their ids. If an id occurs again, the later entry's key includes its suffix.
+    """
     files = [system.folder / "sabotages" / name for name in ("catalogue.yaml", "harmless.yaml")]
-    entries = [entry for file in files if file.exists() for entry in read_yaml(file)]
-    found: dict[str, Sabotage] = {}
-    for entry in entries:
-        one = Sabotage(**entry, overlays=(entry["id"],) if entry["kind"] == "fresh" else ())
-        found[one.name if one.id in found else one.id] = one
-    return found
+    sabotages: dict[str, Sabotage] = {}
+    for file in files:
+        if not file.exists():
+            continue
+        for entry in read_yaml(file):
+            overlays = (entry["id"],) if entry["kind"] == "fresh" else ()
+            sabotage = Sabotage(**entry, overlays=overlays)
+            key = sabotage.name if sabotage.id in sabotages else sabotage.id
+            sabotages[key] = sabotage
+    return sabotages
 
 
 @dataclass(frozen=True)
 class Saboteur:
-    """Breaks and restores. A mark on the namespace says what is broken, so an interrupted proof is repaired by `up`."""
+    """Applies sabotages to an example system, and reverts them.
+
+    A namespace annotation records the active sabotage, so that `holdfast up` can repair an interrupted proof.
+    """
 
     system: ExampleSystem
     platform: LabProvider
     steps: Steps
-    _before: Object = field(default_factory=dict)  # the settings that it has changed, as they were
+    _original_settings: Object = field(default_factory=dict)
 
     def _kubectl(self, *arguments: str, stdin: str | None = None, within: float = 60) -> str:
         return kubectl.run(
@@ -116,7 +135,7 @@ class Saboteur:
         )
 
     def apply(self, sabotage: Sabotage) -> None:
-        """Change the system and wait until that has taken effect."""
+        """Apply a sabotage, and wait until it has taken effect."""
         variant = self.system.as_variant(*sabotage.overlays)
         usually_s = 100 if sabotage.overlays else 30
         with self.steps.step(f"changing the system: {sabotage.id}, {sabotage.change}", usually_s=usually_s):
@@ -125,50 +144,57 @@ class Saboteur:
                 delivery.deliver(variant, self.platform, self.steps, broken=sabotage.id)
             else:
                 delivery.mark(self.system, self.platform, sabotage.id)
-            replace(self, system=variant)._change(sabotage)
+            replace(self, system=variant)._apply_steps(sabotage)
 
-    def _change(self, sabotage: Sabotage) -> None:
-        """What is done to a system that runs."""
+    def _apply_steps(self, sabotage: Sabotage) -> None:
+        """Apply the sabotage's steps to the running system, and restart the affected workloads."""
         for step in sabotage.steps:
-            self._step(step)
+            self._apply_step(step)
         self._restart(sabotage)
 
     def _restart(self, sabotage: Sabotage) -> None:
         """Restart the workloads that read the changed setting only at start."""
-        switched = any("switch" in step for step in sabotage.steps)
-        named = sabotage.restart or (self.system.delivery["switches"]["read_by"] if switched else ())
-        restart = [self.system.called(workload) for workload in named]
+        workloads = sabotage.restart
+        if not workloads and any("switch" in step for step in sabotage.steps):
+            workloads = self.system.delivery["switches"]["read_by"]
+        restart = [self.system.called(workload) for workload in workloads]
         for workload in restart:
             self._kubectl("rollout", "restart", workload.lower())
         for workload in restart:
-            self._wait(workload)
+            self._wait_for_rollout(workload)
         if restart:
-            self._let_old_instances_end()
+            self._wait_for_terminating_pods()
 
-    def _wait(self, workload: str) -> None:
+    def _wait_for_rollout(self, workload: str) -> None:
+        """Wait for a workload's rollout. A timeout is only reported, because the sabotage may be meant to cause it."""
         try:
             self._kubectl("rollout", "status", workload.lower(), f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
         except CommandFailed:
-            self.steps.say(f"{workload} does not become ready under this change; going on")
+            self.steps.say(f"{workload} did not become ready after this change; continuing anyway")
 
-    def _let_old_instances_end(self) -> None:
-        """Waits for terminating pods, since the guards refuse faults while there are any."""
+    def _wait_for_terminating_pods(self) -> None:
+        """Wait until terminating pods are gone, because holdfast refuses to inject faults while there are any."""
         pods = json.loads(self._kubectl("get", "pods", "-o", "json"))["items"]
-        leaving = [pod["metadata"]["name"] for pod in pods if "deletionTimestamp" in pod["metadata"]]
-        if leaving:
+        terminating = [pod["metadata"]["name"] for pod in pods if "deletionTimestamp" in pod["metadata"]]
+        if terminating:
             try:
-                self._kubectl("wait", "--for=delete", "pods", *leaving, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
+                self._kubectl(
+                    "wait", "--for=delete", "pods", *terminating, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5
+                )
             except CommandFailed:
-                self.steps.say(f"still terminating: {', '.join(leaving)}; going on")
+                self.steps.say(f"these pods are still terminating: {', '.join(terminating)}; continuing anyway")
 
-    def _step(self, step: Object) -> None:
+    def _apply_step(self, step: Object) -> None:
+        """Apply one entry of a sabotage's `steps`. Raises ValueError for an unknown kind of step."""
         match step:
-            case {"switch": word}:
-                self._set({self.system.delivery["switches"].get("setting", SWITCHES): word})
+            case {"switch": switch}:
+                self._write_settings({self.system.delivery["switches"].get("setting", SWITCHES): switch})
             case {"settings": settings}:
-                delivered = self._data(self.system.delivery["switches"]["configmap"])
-                self._before.update({name: delivered.get(name) for name in settings.keys() - self._before.keys()})
-                self._set(settings)
+                current = self._read_configmap(self.system.delivery["switches"]["configmap"])
+                self._original_settings.update(
+                    {name: current.get(name) for name in settings.keys() - self._original_settings.keys()}
+                )
+                self._write_settings(settings)
             case {"patch": patch}:
                 self._patch(patch)
             case {"create": body}:
@@ -179,84 +205,92 @@ class Saboteur:
                 self._scale(namespace, name, size)
             case {"database_config": settings}:
                 editor = self.system.delivery["database_config"]
-                self._run(editor["member"], editor["container"], editor["command"], yaml.safe_dump(settings))
-            case {"run": {"in": where, "container": container, "command": command, **read}}:
-                script = (self.system.folder / "sabotages" / str(read["script"])).read_text() if read else ""
-                self._run(where, container, command, script)
+                self._run_in_container(
+                    editor["member"], editor["container"], editor["command"], yaml.safe_dump(settings)
+                )
+            case {"run": {"in": workload, "container": container, "command": command, **options}}:
+                script = (self.system.folder / "sabotages" / str(options["script"])).read_text() if options else ""
+                self._run_in_container(workload, container, command, script)
             case _:
-                raise ValueError(f"a sabotage has no such step: {step}")
+                raise ValueError(f"unknown sabotage step: {step}")
 
-    def _run(self, workload: str, container: str, command: str, stdin: str) -> None:
-        where = ["-c", container, self.system.called(workload).lower()]
-        bounded = ["timeout", f"{SCRIPT_S:.0f}", *command.split()]  # it would go on when kubectl has given up
-        self._kubectl("exec", "-i", *where, "--", *bounded, stdin=stdin, within=SCRIPT_S + 10)
+    def _run_in_container(self, workload: str, container: str, command: str, stdin: str) -> None:
+        target = ["-c", container, self.system.called(workload).lower()]
+        bounded = ["timeout", f"{SCRIPT_S:.0f}", *command.split()]  # otherwise it would outlive kubectl's timeout
+        self._kubectl("exec", "-i", *target, "--", *bounded, stdin=stdin, within=SCRIPT_S + 10)
 
-    def _set(self, settings: Object) -> None:
-        """In the ConfigMap that has the switches, too; None removes one."""
+    def _write_settings(self, settings: Object) -> None:
+        """Write settings to the application's ConfigMap. A value of None removes the key."""
         name = self.system.delivery["switches"]["configmap"]
         self._patch({"kind": "configmap", "name": name, "body": {"data": settings}})
 
-    def _data(self, configmap: str) -> Object:
+    def _read_configmap(self, configmap: str) -> Object:
         return dict(json.loads(self._kubectl("get", "configmap", self.system.called(configmap), "-o", "json"))["data"])
 
     def _patch(self, patch: Object) -> None:
-        kind, name = patch.get("type", "merge"), self.system.called(patch["name"])
-        self._kubectl("patch", patch["kind"], name, f"--type={kind}", f"--patch={json.dumps(patch['body'])}")
+        """Run `kubectl patch` with the `kind`, `name`, `body` and optional `type` in `patch`."""
+        patch_type, name = patch.get("type", "merge"), self.system.called(patch["name"])
+        self._kubectl("patch", patch["kind"], name, f"--type={patch_type}", f"--patch={json.dumps(patch['body'])}")
 
     def _scale(self, namespace: str, name: str, size: int) -> None:
-        """Scales a Deployment, also one outside the system, after annotating it with its replica count."""
-        place, workload = ["--namespace", namespace], f"deployment/{name}"  # the last namespace counts
-        before = self._kubectl(*place, "get", workload, "-o", "jsonpath={.spec.replicas}")
-        self._kubectl(*place, "annotate", workload, f"{delivery.SIZE_BEFORE}={before}")
-        self._kubectl(*place, "scale", workload, f"--replicas={size}")
-        self._kubectl(*place, "rollout", "status", workload, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
+        """Scale a Deployment in any namespace, after recording its original replica count in an annotation."""
+        flags = ["--namespace", namespace]  # overrides the system's namespace, because kubectl uses the last one
+        workload = f"deployment/{name}"
+        original_replicas = self._kubectl(*flags, "get", workload, "-o", "jsonpath={.spec.replicas}")
+        self._kubectl(*flags, "annotate", workload, f"{delivery.SIZE_BEFORE}={original_replicas}")
+        self._kubectl(*flags, "scale", workload, f"--replicas={size}")
+        self._kubectl(*flags, "rollout", "status", workload, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
         if namespace == self.system.namespace:
-            self._let_old_instances_end()
+            self._wait_for_terminating_pods()
 
     def remove(self, sabotage: Sabotage) -> None:
-        """Put settings back; after any other change the system is removed. A delivery then makes it whole."""
-        with self.steps.step(f"taking back {sabotage.id}", usually_s=30):
+        """Revert a sabotage in place if possible. Otherwise remove the system, so that it can be redeployed."""
+        with self.steps.step(f"reverting {sabotage.id}", usually_s=30):
             delivery.restore_sizes(self.platform)
-            if self._is_setting(sabotage) and not sabotage.spoils_data and self._put_back(sabotage):
+            if self._is_reversible(sabotage) and not sabotage.spoils_data and self._revert_steps(sabotage):
                 delivery.unmark(self.system, self.platform)
             else:
                 delivery.remove(self.system, self.platform)
 
     @staticmethod
-    def _is_setting(sabotage: Sabotage) -> bool:
-        """Whether the change has an opposite: a switch is turned off, a setting gets its first value."""
-        opposites = {"switch", "settings", "database_config", "scale", "create"}
-        told = bool(sabotage.steps or sabotage.profile)  # with a profile alone, the system is not changed at all
-        return told and not sabotage.overlays and all(opposites & set(step) for step in sabotage.steps)
+    def _is_reversible(sabotage: Sabotage) -> bool:
+        """Return whether every step of the sabotage can be undone without redeploying the system."""
+        if sabotage.overlays:
+            return False
+        if not sabotage.steps:
+            return bool(sabotage.profile)  # a sabotage that only uses another profile does not change the system
+        reversible = {"switch", "settings", "database_config", "scale", "create"}
+        return all(reversible & set(step) for step in sabotage.steps)
 
-    def _put_back(self, sabotage: Sabotage) -> bool:
+    def _revert_steps(self, sabotage: Sabotage) -> bool:
+        """Undo the sabotage's steps and restart the affected workloads. Return whether that succeeded."""
         try:
-            for step in sabotage.steps:  # sizes are back already
+            for step in sabotage.steps:  # replica counts have already been restored
                 match step:
                     case {"switch": _}:
-                        self._step({"switch": ""})
+                        self._apply_step({"switch": ""})
                     case {"settings": _}:
-                        self._set(self._before)
+                        self._write_settings(self._original_settings)
                     case {"database_config": _}:
-                        self._step({"database_config": self._first_values(step)})
+                        self._apply_step({"database_config": self._original_database_config(step)})
                     case {"create": body}:
                         self._kubectl("delete", "--ignore-not-found", "-f", "-", stdin=json.dumps(body))
             self._restart(sabotage)
         except CommandFailed as failed:
-            self.steps.say(f"{sabotage.id} cannot be taken back piece by piece ({failed})")
+            self.steps.say(f"{sabotage.id} could not be reverted in place ({failed}); removing the system instead")
             return False
         return True
 
-    def _first_values(self, step: Object) -> Object:
-        """The database settings of a step as they are delivered; None removes one that is not delivered."""
+    def _original_database_config(self, step: Object) -> Object:
+        """Return the originally deployed values of the database settings that a step changes; None for unset ones."""
         name, key, *path = self.system.delivery["database_config"]["delivered"].split("/")
-        delivered = reduce(getitem, path, yaml.safe_load(self._data(name)[key]))
-        return _opposite(step["database_config"], delivered)
+        original = reduce(getitem, path, yaml.safe_load(self._read_configmap(name)[key]))
+        return _reverse_patch(step["database_config"], original)
 
 
-def _opposite(change: Object, delivered: Object) -> Object:
-    """What undoes a change: each setting that it names as it was delivered, at any depth."""
+def _reverse_patch(change: Object, original: Object) -> Object:
+    """Return the patch that undoes `change`: the same nested keys with their original values, or None if unset."""
     return {
-        name: _opposite(value, delivered.get(name) or {}) if isinstance(value, dict) else delivered.get(name)
+        name: _reverse_patch(value, original.get(name) or {}) if isinstance(value, dict) else original.get(name)
         for name, value in change.items()
     }

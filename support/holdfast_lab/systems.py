@@ -1,26 +1,34 @@
-"""Reference systems: the folders that describe them, and which of them live in a cluster.
+"""Loads the descriptions of the example systems, and finds out which of them are deployed in a cluster.
 
-A reference system is a folder below support/holdfast_examples/ that describes itself:
+An example system is a folder under support/holdfast_examples/ with these files:
 
-- images.yaml      its images: names, Containerfile, files of the build context, Python packages; `common` ones by name;
-                   packages of `conda` (specs) or `maven` (group:artifact:version), fetched only when it is delivered;
-- secrets.yaml     its Secrets: name -> key -> how the value is made; made once, never written to a file;
-- delivery.yaml    namespace, kustomization to apply, Jobs to run anew, workloads to wait for, and for sabotages where
-                   switches go (`switches`) and how its database is set (`database_config`); for an operator the
-                   manifests that come with its program (`module`), and the pods that it makes among `wait_for`; a
-                   variant may put a `prefix` before the names of all objects; `restores: true` adds the empty
-                   namespace <namespace>-restore, for restore drills, with copies of the `restore_secrets`;
-                   `outside` lists servers that are no pods; `cronjobs` must have succeeded once, and sleep with it;
-                   `only_by_name: true` keeps it out of `up --with all` and `prove all`;
-- manifests/       the kustomization;
-- outside/         the files of those servers: see embedded/outside.py;
-- without/         a folder for each optional program that it can do without: a kustomization.yaml (a Component) that
-                   takes the program out, and a delivery.yaml if parts of `wait_for` are `absent` then;
-- sabotages/       catalogue.yaml, harmless.yaml, and a folder for each variant that is delivered in another way: a
-                   kustomization.yaml (a Component), a delivery.yaml and a profile.yaml, each with what differs only.
+- images.yaml      Its images: names, Containerfile, build context files and Python packages. `common` lists shared
+                   images. `conda` (specs) and `maven` (group:artifact:version) list packages, which are downloaded
+                   only when the system is deployed.
+- secrets.yaml     Its Secrets: name -> key -> how to generate the value. Values are generated once, at deployment.
+- delivery.yaml    How to deploy it; see below.
+- manifests/       The kustomization.
+- outside/         The files of its external servers; see embedded/outside.py.
+- without/         A folder for each optional program that it can run without. Each has a kustomize Component that
+                   removes the program, and may have a delivery.yaml that lists entries of `wait_for` as `absent`.
+- sabotages/       catalogue.yaml, harmless.yaml, and a folder for each variant that is deployed differently. Such a
+                   folder holds only the differences: a kustomize Component, a delivery.yaml and a profile.yaml.
 
-Set-ups of a kind that users have, such as a database and nothing else, are described in the same way below setups/.
-Each brings its profile.yaml, and sleeps unless somebody asks for it by its name.
+The keys of delivery.yaml are:
+
+- namespace, kustomization    Where to deploy, and what to apply.
+- jobs                        Jobs to rerun whenever the manifests are applied.
+- wait_for                    Objects that must become ready, including pods that an operator creates.
+- cronjobs                    CronJobs that must succeed once. They are suspended while the system is scaled to zero.
+- switches, database_config   Where sabotages change the settings of the application and of the database.
+- module                      The Go module that provides an operator's manifests.
+- prefix                      A prefix for all object names, used by variants.
+- restores, restore_secrets   Whether to create <namespace>-restore for restore tests, and the Secrets to copy there.
+- outside                     Servers that run outside Kubernetes.
+- only_by_name                Whether to exclude the system from `up --with all` and `prove all`.
+
+A set-up is a small example of what users run, such as a database on its own. Set-ups have the same layout, under
+setups/. Each has its own profile.yaml, and is scaled to zero unless it is requested.
 """
 
 from __future__ import annotations
@@ -43,9 +51,9 @@ from holdfast_lab import optional
 if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a second
     from holdfast.kube import Cluster
 
-# Label of a namespace, Deployment or StatefulSet: the reference system as part of which it was delivered.
+# Label on a namespace, Deployment or StatefulSet: the name of the example system that it belongs to.
 LABEL = "holdfast.dev/system"
-MADE_FOR = "holdfast.dev/made-for"  # label of the namespace for its restored copies
+MADE_FOR = "holdfast.dev/made-for"  # label on the namespace into which a system's backups are restored
 ALL = "all"
 SHIPPED = examples_dir()
 SETUPS = SHIPPED / "setups"
@@ -59,7 +67,7 @@ def read_yaml(file: Path) -> Any:
 
 @dataclass(frozen=True)
 class ExampleSystem:
-    """A reference system as its folder below `home` describes it; `variants` are folders below its sabotages."""
+    """An example system, described by its folder under `home`. `variants` names overlay folders in its sabotages/."""
 
     name: str
     home: Path = SHIPPED
@@ -70,41 +78,44 @@ class ExampleSystem:
         return self.home / self.name.replace("-", "_")
 
     def as_variant(self, *variants: str) -> ExampleSystem:
-        """The same system, delivered in another way."""
+        """Return a copy of this system that is deployed with these overlay folders from its sabotages/."""
         return replace(self, variants=variants)
 
-    def _of_variants(self, file: str) -> list[Path]:
-        found = [self.folder / "sabotages" / variant / file for variant in self.variants]
-        return [path for path in found if path.exists()]
+    def _variant_files(self, file: str) -> list[Path]:
+        """Return the path of the named file in each active variant's folder that has it."""
+        paths = [self.folder / "sabotages" / variant / file for variant in self.variants]
+        return [path for path in paths if path.exists()]
 
     @cached_property
     def delivery(self) -> Object:
-        """The entries of delivery.yaml; those of a variant win."""
+        """The settings in delivery.yaml, with the variants' overrides applied."""
         entries: Object = {}
-        for file in (self.folder / "delivery.yaml", *self._of_variants("delivery.yaml")):
+        for file in (self.folder / "delivery.yaml", *self._variant_files("delivery.yaml")):
             entries |= read_yaml(file)
         return entries
 
     @property
     def without(self) -> list[Path]:
-        """The folders below without/ of the optional programs that have not been added."""
-        return [one for one in sorted(self.folder.glob("without/*")) if not optional.is_added(one.name)]
+        """The kustomize Components (folders under without/) that remove the optional programs that are not added."""
+        return [folder for folder in sorted(self.folder.glob("without/*")) if not optional.is_added(folder.name)]
 
     @property
     def consists_of(self) -> list[str]:
-        """The optional programs that it cannot do without."""
+        """The names of the programs that must be built before this system can be deployed, such as its operator."""
         return [self.delivery["module"]["program"]] if "module" in self.delivery else []
 
     @property
     def parts(self) -> list[str]:
-        """What a delivery waits for, each as Kind/name."""
-        files = [file for folder in self.without for file in folder.glob("delivery.yaml")]
-        absent = [part for file in files for part in yaml.safe_load(file.read_text())["absent"]]
+        """The objects that must be ready before the system counts as deployed, each as Kind/name."""
+        absent: list[str] = []
+        for folder in self.without:
+            for file in folder.glob("delivery.yaml"):
+                absent.extend(yaml.safe_load(file.read_text())["absent"])
         return [part for part in self.delivery["wait_for"] if part not in absent]
 
     @property
     def only_by_name(self) -> bool:
-        """Whether `all` leaves it out, as for a server whose licence the user must choose to take."""
+        """Whether `all` excludes this system, for example because users must choose to accept its server's licence."""
         return bool(self.delivery.get("only_by_name"))
 
     @property
@@ -112,9 +123,9 @@ class ExampleSystem:
         return str(self.delivery["namespace"])
 
     def called(self, name: str) -> str:
-        """What an object of the manifests is called in the cluster, with its kind before it where it is given."""
-        kind, slash, own = name.rpartition("/")
-        return f"{kind}{slash}{self.delivery.get('prefix', '')}{own}"
+        """Return an object's name in the cluster, by adding the variant's prefix. Accepts `name` or `Kind/name`."""
+        kind, slash, bare_name = name.rpartition("/")
+        return f"{kind}{slash}{self.delivery.get('prefix', '')}{bare_name}"
 
     @property
     def kustomization(self) -> Path:
@@ -122,85 +133,97 @@ class ExampleSystem:
 
     @contextmanager
     def with_variants(self, base: Path | None = None) -> Iterator[Path]:
-        """The folder to apply: `base`, or that of the manifests, or one with components on top of it."""
+        """Yield the kustomization folder to apply. `base` defaults to the system's manifests.
+
+        If the system has variants or omits optional programs, this is a temporary overlay on top of `base`.
+        """
         base = base or self.kustomization
-        components = [*(one.parent for one in self._of_variants("kustomization.yaml")), *self.without]
+        components = [*(path.parent for path in self._variant_files("kustomization.yaml")), *self.without]
         if not (self.variants or components):
             yield base
             return
         with TemporaryDirectory() as name:
-            made = Path(name).resolve()  # kustomize takes relative paths only, and follows no link to find them
+            overlay = Path(name).resolve()  # kustomize needs relative paths, and does not follow symlinks in them
             body = {
                 "namespace": self.namespace,
                 "namePrefix": self.called(""),
-                "resources": [os.path.relpath(base, made)],
-                "components": [os.path.relpath(one, made) for one in components],
+                "resources": [os.path.relpath(base, overlay)],
+                "components": [os.path.relpath(path, overlay) for path in components],
             }
-            (made / "kustomization.yaml").write_text(yaml.safe_dump(body))
-            yield made
+            (overlay / "kustomization.yaml").write_text(yaml.safe_dump(body))
+            yield overlay
 
     def profile(self, folder: Path) -> str:
-        """What HOLDFAST_PROFILE says for it: its name, or a file that is made in `folder` where variants differ."""
-        changes = [yaml.safe_load(file.read_text()) for file in self._of_variants("profile.yaml")]
+        """Return the value of HOLDFAST_PROFILE for this system, which is normally its name.
+
+        If variants change the profile, write the merged profile into `folder` and return its path instead.
+        """
+        changes = [yaml.safe_load(file.read_text()) for file in self._variant_files("profile.yaml")]
         if not changes:
             return self.name
         file = f"{self.name}.yaml"
-        whole = yaml.safe_load((self.folder / "profile.yaml").read_text())
+        merged = yaml.safe_load((self.folder / "profile.yaml").read_text())
         for change in changes:
-            whole = _merged(whole, change)
-        (folder / file).write_text(yaml.safe_dump(whole, sort_keys=False))
+            merged = _deep_merge(merged, change)
+        (folder / file).write_text(yaml.safe_dump(merged, sort_keys=False))
         return str(folder / file)
 
     @property
     def option(self) -> str:
-        """With which `holdfast up` delivers or wakes it."""
-        return f"{'--with' if self.home == SETUPS else '--system'} {self.name}"
+        """The `holdfast up` option that deploys this system, such as `--with patroni`."""
+        flag = "--with" if self.home == SETUPS else "--system"
+        return f"{flag} {self.name}"
 
     @cached_property
     def secrets(self) -> Object:
-        """Name -> key -> how the value is made."""
+        """The contents of secrets.yaml: Secret name -> key -> how to generate the value."""
         return yaml.safe_load((self.folder / "secrets.yaml").read_text()) or {}
 
 
-def _merged(whole: Any, change: Any) -> Any:
-    """What a change leaves alone stays as it is, at any depth."""
-    if not (isinstance(whole, dict) and isinstance(change, dict)):
-        return change
-    return whole | {key: _merged(whole.get(key), value) for key, value in change.items()}
+def _deep_merge(base: Any, override: Any) -> Any:
+    """Return `base` with `override` merged into it recursively. Values other than dicts are replaced."""
+    if not (isinstance(base, dict) and isinstance(override, dict)):
+        return override
+    return base | {key: _deep_merge(base.get(key), value) for key, value in override.items()}
 
 
 def known(home: Path = SHIPPED) -> list[str]:
-    """Names of the reference systems in a folder; those that this checkout ships."""
+    """Return the names of the example systems in a folder, by default those that ship with holdfast."""
     return sorted(path.parent.name.replace("_", "-") for path in home.glob("*/delivery.yaml"))
 
 
 def named(name: str, home: Path = SHIPPED) -> list[ExampleSystem]:
-    """The system or set-up of that name, or every one for `all`. Raises Refusal UNKNOWN_SYSTEM when there is none."""
+    """Return a list with the named system or set-up, or all in `home` for `all`. Raises Refusal for an
+    unknown name.
+    """
     names = known(home)
     if name not in (ALL, *names):
         remedy = f"Choose one of: {', '.join(names)}, {ALL}."
-        kind = "set-up" if home == SETUPS else "reference system"
+        kind = "set-up" if home == SETUPS else "example system"
         raise Refusal(f"There is no {kind} called {name!r}.", remedy, ExitCode.UNKNOWN_SYSTEM)
-    return [ExampleSystem(one, home) for one in names if name in (ALL, one)]
+    return [ExampleSystem(candidate, home) for candidate in names if name in (ALL, candidate)]
 
 
 def every(home: Path = SHIPPED) -> list[ExampleSystem]:
-    """All reference systems in a folder; the set-ups, too, with those that this checkout ships."""
-    return [*named(ALL, home), *(named(ALL, SETUPS) if home == SHIPPED else [])]
+    """Return all example systems in a folder. For the default folder, this includes the set-ups."""
+    examples = named(ALL, home)
+    if home == SHIPPED:
+        return examples + named(ALL, SETUPS)
+    return examples
 
 
 def among(names: Iterable[str]) -> list[ExampleSystem]:
-    """The reference systems and set-ups among names; others are somebody's own and not ours to deliver."""
-    ours = {one.name: one for one in every()}
-    return [ours[name] for name in dict.fromkeys(names) if name in ours]
+    """Return the example systems and set-ups with these names, ignoring other names, such as users' profiles."""
+    by_name = {system.name: system for system in every()}
+    return [by_name[name] for name in dict.fromkeys(names) if name in by_name]
 
 
 def living_in(namespace: str) -> ExampleSystem | None:
-    """Who is delivered into a namespace; None when it is somebody else's."""
-    return next((one for one in every() if one.namespace == namespace), None)
+    """Return the example system or set-up that uses this namespace, or None."""
+    return next((system for system in every() if system.namespace == namespace), None)
 
 
 def delivered(cluster: Cluster) -> dict[str, str]:
-    """The reference systems that live in a cluster, asleep or awake: name -> namespace."""
-    found = [item["metadata"] for item in cluster.list("namespaces", labels=LABEL)]
-    return {metadata["labels"][LABEL]: metadata["name"] for metadata in found}
+    """Return the namespace of each deployed example system by its name, including those that are scaled to zero."""
+    namespaces = [item["metadata"] for item in cluster.list("namespaces", labels=LABEL)]
+    return {metadata["labels"][LABEL]: metadata["name"] for metadata in namespaces}

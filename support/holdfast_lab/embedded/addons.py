@@ -1,4 +1,4 @@
-"""What a bare cluster needs besides Kubernetes: DNS, volumes, NetworkPolicies, an ingress controller, and metrics."""
+"""The add-ons of a local cluster: DNS, volumes, NetworkPolicies, an ingress controller, and metrics."""
 
 from __future__ import annotations
 
@@ -15,25 +15,28 @@ if TYPE_CHECKING:
 
 OWN = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
 METRICS = "metrics-server.yaml"  # optional
-# Traefik runs there, too: it is where profiles look for the ingress controller unless their `entrance` says otherwise.
+# Also used for Traefik, because profiles look for the ingress controller here unless their `entrance` says otherwise.
 INGRESS_NAMESPACE = "projectcontour"
 NAMESPACES = ("kube-system", INGRESS_NAMESPACE)
 WORKLOADS = len(OWN) + 1  # at least: one for each file, and the ingress controller
-# Agents that run on every node, by the name of the ConfigMap in which their code travels.
+# The source folders of the agents that run on every node, by the name of the ConfigMap that holds their code.
 AGENTS = {"network-policies": HERE / "netpol", "volumes": HERE / "volumes"}
 
 
-def manifests(route: InstallRoute, own: Sequence[str], control_plane: str = "") -> str:
-    """All objects of the add-ons as one YAML text: our own ones, by file, and the route's ingress controller."""
-    text = "\n---\n".join((HERE / "manifests" / name).read_text() for name in own)
-    text = text.replace("@CODE_DIGEST@", digest(AGENTS.values()))  # other code makes new pods
-    code = [code_of(agent) for agent in AGENTS if f"{agent}.yaml" in own]
-    # The code comes first: a pod that is made again must find the new one.
-    return "\n---\n".join([yaml.safe_dump_all(code), text, yaml.safe_dump_all(route.entrance(control_plane))])
+def manifests(route: InstallRoute, manifest_files: Sequence[str], control_plane: str = "") -> str:
+    """Return the YAML of the add-ons: the given files from manifests/, and the route's ingress controller.
+
+    `control_plane` is the IP address of the control plane node, if it is known.
+    """
+    text = "\n---\n".join((HERE / "manifests" / name).read_text() for name in manifest_files)
+    text = text.replace("@CODE_DIGEST@", digest(AGENTS.values()))  # a code change restarts the pods
+    configmaps = [code_of(agent) for agent in AGENTS if f"{agent}.yaml" in manifest_files]
+    # The ConfigMaps come first, so that restarted pods get the new code.
+    return "\n---\n".join([yaml.safe_dump_all(configmaps), text, yaml.safe_dump_all(route.entrance(control_plane))])
 
 
 def code_of(agent: str) -> dict[str, Any]:
-    """The ConfigMap with the code of an agent."""
+    """Return a ConfigMap that holds the Python source files of an add-on's agent."""
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",

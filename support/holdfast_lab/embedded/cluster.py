@@ -24,26 +24,27 @@ from holdfast_lab.embedded.nodes import NodeContainers
 from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.freshness import condition
 
-# Seconds for things that take one to ten on two free cores; ten times that on a busy host.
+# Timeout in seconds for operations that take 1 to 10 s on two idle cores, and ten times as long on a busy host.
 SOON = 100.0
 # Import attempts per image, in case containerd garbage-collects its layers meanwhile.
-_IMPORTS = 3
+_IMPORT_ATTEMPTS = 3
 
 
 @dataclass(frozen=True)
 class EmbeddedCluster:
-    """The cluster on the nodes. Every method can be called again after an interruption."""
+    """Sets up and checks Kubernetes in the node containers. Every method can be repeated after an interruption."""
 
     containers: NodeContainers
 
     @property
     def first(self) -> EmbeddedNode:
+        """The control plane node."""
         return self.containers.nodes[0]
 
     def kubectl(self, *args: str, stdin: str | None = None, within: float = SOON, check: bool = True) -> str:
-        """Run kubectl on this host with the cluster's kubeconfig."""
+        """Run kubectl on this host against the cluster, and return its output. `within` is the timeout in seconds."""
         command = ["kubectl", "--kubeconfig", str(self.containers.folders.kubeconfig), *args]
-        done = subprocess.run(
+        result = subprocess.run(
             command,
             executable=self.containers.bin / "kubectl",
             input=stdin,
@@ -52,150 +53,168 @@ class EmbeddedCluster:
             timeout=patiently(within),
             check=False,
         )
-        if check and done.returncode != 0:
-            raise CommandFailed(command, done.returncode, done.stderr or done.stdout)
-        return done.stdout
+        if check and result.returncode != 0:
+            raise CommandFailed(command, result.returncode, result.stderr or result.stdout)
+        return result.stdout
 
-    def _in(self, node: EmbeddedNode, *command: str, within: float | None = SOON) -> str:
+    def _run_in_node(self, node: EmbeddedNode, *command: str, within: float | None = SOON) -> str:
+        """Run a command in a node container, and return its output. `within` is the timeout in seconds."""
         return self.containers.podman.exec(node.name, command, within=within and patiently(within))
 
-    def _write(self, node: EmbeddedNode, name: str, text: str) -> None:
-        """Write a file below the node's /etc/kubernetes, which is a folder of ours."""
+    def _write_config(self, node: EmbeddedNode, name: str, text: str) -> None:
+        """Write a file under the node's /etc/kubernetes, which is mounted from the host."""
         path = self.containers.folders.node(node) / "kubernetes" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
         path.chmod(0o600)
 
-    def _joined(self, node: EmbeddedNode) -> bool:
+    def _has_joined(self, node: EmbeddedNode) -> bool:
         return (self.containers.folders.node(node) / "kubernetes" / "kubelet.conf").exists()
 
     def load(self, archives: Sequence[ImageArchive]) -> list[str]:
-        """Import archives into the nodes that lack them; returns the names of nodes that took one."""
+        """Import image archives into the nodes that lack them, and return the names of those nodes."""
         with ThreadPoolExecutor(max_workers=len(self.containers.nodes)) as pool:
-            took = pool.map(lambda node: self._load(node, archives), self.containers.nodes)
-        return [name for name in took if name]
+            updated_nodes = pool.map(lambda node: self._load_missing_archives(node, archives), self.containers.nodes)
+        return [name for name in updated_nodes if name]
 
-    def _load(self, node: EmbeddedNode, archives: Sequence[ImageArchive]) -> str:
-        took = ""
+    def _load_missing_archives(self, node: EmbeddedNode, archives: Sequence[ImageArchive]) -> str:
+        """Import the archives that a node lacks. Return the node's name if any was imported, otherwise ""."""
+        updated_node = ""
         for archive in archives:
-            mark = self.containers.folders.node(node) / "containerd" / seed.mark(archive)
-            if not mark.exists():
+            marker = self.containers.folders.node(node) / "containerd" / seed.mark(archive)
+            if not marker.exists():
                 self._wait_for_containerd(node)
-                for other in seed.outdated_by(archive, mark.parent):
-                    other.unlink()
-                self._import(node, archive)
-                mark.touch()
-                took = node.name
-        return took
+                for outdated_marker in seed.outdated_by(archive, marker.parent):
+                    outdated_marker.unlink()
+                self._import_archive(node, archive)
+                marker.touch()
+                updated_node = node.name
+        return updated_node
 
-    def _import(self, node: EmbeddedNode, archive: ImageArchive) -> None:
-        """containerd may collect a layer of a replaced image that this one was about to use: then all are sent."""
+    def _import_archive(self, node: EmbeddedNode, archive: ImageArchive) -> None:
+        """Import an image archive into a node, sending only the layers that the node lacks.
+
+        containerd may meanwhile garbage-collect a layer that the import relies on. In that case, retry with all layers.
+        """
         thin = thin_archive.for_store(archive.path, self.containers.folders.node(node) / "containerd")
-        for attempt in range(1, _IMPORTS + 1):
+        for attempt in range(1, _IMPORT_ATTEMPTS + 1):
             try:
                 with thin if attempt == 1 else nullcontext(archive.path.name) as name:
                     self.import_file(node, name)
             except CommandFailed as error:
-                if attempt == _IMPORTS or not any(lost in str(error) for lost in ("parent snapshot", "not found")):
+                if attempt == _IMPORT_ATTEMPTS or not any(
+                    symptom in str(error) for symptom in ("parent snapshot", "not found")
+                ):
                     raise
             else:
                 return
 
     def import_file(self, node: EmbeddedNode, name: str) -> None:
-        """Import a file of the folder of archives, which every node has mounted."""
-        self._in(node, "ctr", "--namespace", "k8s.io", "images", "import", f"/opt/archives/{name}", within=None)
+        """Import the named file from the archives folder, which every node mounts, into the node's containerd."""
+        self._run_in_node(
+            node, "ctr", "--namespace", "k8s.io", "images", "import", f"/opt/archives/{name}", within=None
+        )
 
     def _wait_for_containerd(self, node: EmbeddedNode) -> None:
         deadline = time.monotonic() + patiently(SOON)
         while self.containers.podman("exec", node.name, "ctr", "version", check=False) == "":
             if time.monotonic() > deadline:
                 raise Refusal(
-                    f"containerd does not answer on {node.name}.",
-                    f"Look at {self.containers.folders.node(node) / 'log'}, then run `holdfast up` again.",
+                    f"containerd is not responding on {node.name}.",
+                    f"Check the logs in {self.containers.folders.node(node) / 'log'}, then run `holdfast up` again.",
                     ExitCode.PLATFORM_FAILED,
                 )
-            SYSTEM_CLOCK.sleep(0.1)  # seconds; containerd needs about one to start
+            SYSTEM_CLOCK.sleep(0.1)  # containerd takes about a second to start
 
     def init(self, route: InstallRoute) -> None:
-        """Runs kubeadm init on the first node, unless that is done."""
-        if not self._joined(self.first):
+        """Run `kubeadm init` on the control plane node unless it has already run, and write the kubeconfig."""
+        if not self._has_joined(self.first):
             settings = list(
-                yaml.safe_load_all(kubeadm.init_settings(self.first, self._token(), route.kubernetes, route.etcd))
+                yaml.safe_load_all(
+                    kubeadm.init_settings(self.first, self._bootstrap_token(), route.kubernetes, route.etcd)
+                )
             )
             settings[-1] = kubeadm.kubelet_settings(len(self.containers.nodes))
-            self._write(self.first, "init.yaml", yaml.safe_dump_all(settings))
+            self._write_config(self.first, "init.yaml", yaml.safe_dump_all(settings))
             patches = yaml.safe_load((HERE / "node" / "patches.yaml").read_text())
             patches["kubeletconfiguration+strategic.yaml"] = kubeadm.kubelet_patch(len(self.containers.nodes))
             for name, patch in patches.items():
-                self._write(self.first, f"patches/{name}", yaml.safe_dump(patch))
+                self._write_config(self.first, f"patches/{name}", yaml.safe_dump(patch))
             self._wait_for_containerd(self.first)
             flags = ["--ignore-preflight-errors=all", "--skip-phases=preflight,addon/kube-proxy,addon/coredns"]
-            self._in(self.first, "kubeadm", "init", "--config", "/etc/kubernetes/init.yaml", *flags, within=3 * SOON)
+            self._run_in_node(
+                self.first, "kubeadm", "init", "--config", "/etc/kubernetes/init.yaml", *flags, within=3 * SOON
+            )
         kubeconfig = self.containers.folders.kubeconfig
         admin = self.containers.folders.node(self.first) / "kubernetes" / "admin.conf"
         kubeconfig.write_text(admin.read_text().replace("kubernetes-admin@holdfast", "holdfast"))
         kubeconfig.chmod(0o600)
-        self._proxy(self.first)
+        self._configure_kube_proxy(self.first)
 
-    def _token(self) -> str:
-        """The bootstrap token, made once per cluster and kept beside the kubeconfig."""
+    def _bootstrap_token(self) -> str:
+        """Return kubeadm's bootstrap token, which is generated once per cluster and stored next to the kubeconfig."""
         path = self.containers.folders.state / "bootstrap-token"
         if not path.exists():
             path.write_text(f"{secrets.token_hex(3)}.{secrets.token_hex(8)}")  # kubeadm's format
             path.chmod(0o600)
         return path.read_text()
 
-    def _proxy(self, node: EmbeddedNode) -> None:
-        """Configures kube-proxy on a node; it authenticates with the kubelet's certificate (see rights.yaml)."""
-        self._write(node, "kube-proxy.yaml", kubeadm.proxy_settings())
+    def _configure_kube_proxy(self, node: EmbeddedNode) -> None:
+        """Write a node's kube-proxy configuration. It authenticates with the kubelet's certificate (see
+        rights.yaml).
+        """
+        self._write_config(node, "kube-proxy.yaml", kubeadm.proxy_settings())
 
     def join(self) -> None:
-        """Add the other nodes, all at once."""
-        others = [node for node in self.containers.nodes[1:] if not self._joined(node)]
-        if others:
-            key = self._in(
+        """Run `kubeadm join` in parallel on the worker nodes that have not joined yet."""
+        workers = [node for node in self.containers.nodes[1:] if not self._has_joined(node)]
+        if workers:
+            ca_hash = self._run_in_node(
                 self.first, "sh", "-c",
                 "openssl x509 -pubkey -in /etc/kubernetes/pki/ca.crt | openssl pkey -pubin -outform der | sha256sum",
             ).split()[0]  # fmt: skip
-            with ThreadPoolExecutor(max_workers=len(others)) as pool:
-                list(pool.map(lambda node: self._join(node, key), others))
+            with ThreadPoolExecutor(max_workers=len(workers)) as pool:
+                list(pool.map(lambda node: self._join_node(node, ca_hash), workers))
 
-    def _join(self, node: EmbeddedNode, ca_hash: str) -> None:
-        self._write(node, "join.yaml", kubeadm.join_settings(node, self.first, self._token(), ca_hash))
+    def _join_node(self, node: EmbeddedNode, ca_hash: str) -> None:
+        self._write_config(node, "join.yaml", kubeadm.join_settings(node, self.first, self._bootstrap_token(), ca_hash))
         self._wait_for_containerd(node)
         flags = ["--ignore-preflight-errors=all", "--skip-phases=preflight"]
-        self._in(node, "kubeadm", "join", "--config", "/etc/kubernetes/join.yaml", *flags)
-        self._proxy(node)
+        self._run_in_node(node, "kubeadm", "join", "--config", "/etc/kubernetes/join.yaml", *flags)
+        self._configure_kube_proxy(node)
 
     def label_zones(self) -> None:
-        """Puts each node into a zone of its own, as a cloud provider would; once all are registered."""
+        """Label each node with its own zone, as a cloud provider would. All nodes must already be registered."""
         for node in self.containers.nodes:
             self.kubectl("label", "--overwrite", "node", node.name, f"topology.kubernetes.io/zone={node.zone}")
 
     def grant(self) -> None:
-        """Applies the nodes' RBAC; before the add-ons, which reach the API server through kube-proxy."""
+        """Apply the RBAC permissions that kube-proxy needs.
+
+        Call this before installing the add-ons, which reach the API server through kube-proxy.
+        """
         self.kubectl("apply", "--server-side", "-f", str(HERE / "manifests" / "rights.yaml"))
 
-    def add_ons(self, route: InstallRoute, own: Sequence[str]) -> None:
-        """Apply these files of ours and the route's ingress controller; what is there already stays as it is."""
-        text = addons.manifests(route, own, control_plane=self.first.address)
+    def add_ons(self, route: InstallRoute, manifest_files: Sequence[str]) -> None:
+        """Apply the given files from manifests/ and the route's ingress controller. Idempotent."""
+        text = addons.manifests(route, manifest_files, control_plane=self.first.address)
         self.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=text)
 
     def wait_for_metrics(self) -> None:
-        """Waits until metrics-server has scraped twice, and every active HPA has read metrics once.
+        """Wait until metrics-server has scraped twice, and every active HPA has read metrics once.
 
-        An autoscaler that stays without metrics is for the scenarios to judge.
+        A timeout is not an error: the scenarios report an HPA that gets no metrics.
         """
         deadline = time.monotonic() + patiently(SOON)
         while time.monotonic() < deadline:
-            listed = json.loads(self.kubectl("get", "horizontalpodautoscalers", "-A", "-o", "json"))["items"]
-            failing = any(condition(one, "ScalingActive").get("reason", "").startswith("FailedGet") for one in listed)
+            hpas = json.loads(self.kubectl("get", "horizontalpodautoscalers", "-A", "-o", "json"))["items"]
+            failing = any(condition(hpa, "ScalingActive").get("reason", "").startswith("FailedGet") for hpa in hpas)
             if not failing and self.kubectl("top", "pods", "-n", "kube-system", check=False):
                 return
             SYSTEM_CLOCK.sleep(1.0)  # poll interval
 
     def answers(self, within: float = 2.0) -> bool:
-        """Whether the API server says that it is ready; `within` in seconds."""
+        """Return whether the API server's /readyz reports ok. `within` is the timeout in seconds."""
         try:
             timeout = f"--request-timeout={patiently(within):.1f}s"
             return self.kubectl("get", "--raw", "/readyz", timeout, within=within + 2).strip() == "ok"
@@ -203,43 +222,43 @@ class EmbeddedCluster:
             return False
 
     def wait_for_answer(self) -> None:
-        """Wait until the API server answers; refuses when it does not in time."""
-        within = patiently(SOON)
-        deadline = time.monotonic() + within
+        """Wait until the API server is ready. Raises Refusal on timeout."""
+        timeout = patiently(SOON)
+        deadline = time.monotonic() + timeout
         while not self.answers():
             if time.monotonic() > deadline:
+                logs = self.containers.folders.node(self.first) / "log/pods"
                 raise Refusal(
-                    f"The API server did not answer within {within:.0f} s.",
-                    f"Look at {self.containers.folders.node(self.first) / 'log/pods'}, then run `holdfast up` again.",
+                    f"The API server was not ready within {timeout:.0f} s.",
+                    f"Check the logs in {logs}, then run `holdfast up` again.",
                     ExitCode.PLATFORM_FAILED,
                 )
             SYSTEM_CLOCK.sleep(0.2)  # poll interval
 
     def wait_until_ready(self, since: float = 0.0) -> None:
-        """Wait until all nodes and add-ons are ready; refuses naming what is not.
+        """Wait until all nodes and add-ons are ready. On timeout, raise a Refusal that lists those that are not.
 
-        `since` (seconds of the wall clock) is when the nodes were started: what the API remembers from before a
-        power cut does not count.
+        `since` is the Unix time at which the nodes were started. A status from before then is stale, and is ignored.
         """
-        within = patiently(3 * SOON)
-        deadline = time.monotonic() + within
+        timeout = patiently(3 * SOON)
+        deadline = time.monotonic() + timeout
         missing = ["the API server"]
         while time.monotonic() < deadline:
             if self.answers() and not (missing := self.not_ready(since)):
                 return
             SYSTEM_CLOCK.sleep(0.5)  # poll interval
         raise Refusal(
-            f"The cluster did not become ready within {within:.0f} s: {', '.join(missing[:5])}.",
-            "Look at `holdfast kubectl get pods,events -A`, then run `holdfast up` again.",
+            f"The cluster did not become ready within {timeout:.0f} s: {', '.join(missing[:5])}.",
+            "Check `holdfast kubectl get pods,events -A`, then run `holdfast up` again.",
             ExitCode.PLATFORM_FAILED,
         )
 
     def not_ready(self, since: float = 0.0) -> list[str]:
-        """Nodes and add-ons that are not ready, by name."""
+        """Return the names of the nodes and add-ons that are not ready, ignoring any status older than `since`."""
         try:
-            listed = self.kubectl(
+            output = self.kubectl(
                 "get", "nodes,pods,deployments,daemonsets", "-A", "-o", "json", f"--request-timeout={patiently(5):.1f}s"
             )
         except (CommandFailed, subprocess.TimeoutExpired):
             return ["the API server"]
-        return readiness.missing(json.loads(listed)["items"], [node.name for node in self.containers.nodes], since)
+        return readiness.missing(json.loads(output)["items"], [node.name for node in self.containers.nodes], since)

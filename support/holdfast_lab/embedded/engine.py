@@ -11,10 +11,12 @@ from holdfast_lab.embedded.nodes import NodeContainers
 
 @dataclass(frozen=True)
 class PodmanEngine:
+    """Controls node containers with podman. Implements `node_faults.Engine`."""
+
     containers: NodeContainers
     platform: str = "embedded"
 
-    def _nodes(self, names: Sequence[str]) -> list[EmbeddedNode]:
+    def _nodes_named(self, names: Sequence[str]) -> list[EmbeddedNode]:
         return [node for node in self.containers.nodes if node.name in names]
 
     def names(self) -> Sequence[str]:
@@ -27,10 +29,10 @@ class PodmanEngine:
         return [container.name for container in self.containers.podman.containers() if container.state == "paused"]
 
     def kill(self, names: Sequence[str]) -> None:
-        self.containers.kill(self._nodes(names))
+        self.containers.kill(self._nodes_named(names))
 
     def start(self, names: Sequence[str]) -> None:
-        self.containers.start(self._nodes(names))
+        self.containers.start(self._nodes_named(names))
 
     def pause(self, name: str) -> None:
         self.containers.podman("pause", name)
@@ -39,4 +41,5 @@ class PodmanEngine:
         self.containers.podman("unpause", name, check=False)
 
     def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        return self.containers.podman("exec", *(["--detach"] if detached else []), name, "sh", "-c", script)
+        flags = ["--detach"] if detached else []
+        return self.containers.podman("exec", *flags, name, "sh", "-c", script)

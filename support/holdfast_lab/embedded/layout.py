@@ -19,14 +19,14 @@ API_PORT = 6443  # kubeadm's default
 CONTROL_PLANE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")  # run from images
 NODE_PROGRAMS = ("kubeadm", "kubectl", "kubelet", "kube-proxy")  # mounted into every node, see node/init.sh
 
-# A host has room for one embedded cluster: its address range and bridge are fixed.
+# A host can run only one embedded cluster, because its address range and bridge are fixed.
 RUN_DIR = Path("/run/holdfast")
 HERE = Path(__file__).resolve().parent
 
 
 @dataclass(frozen=True)
 class EmbeddedNode:
-    """A node of the cluster, by its number from 1; number 1 is the control plane."""
+    """A node of the embedded cluster. Nodes are numbered from 1, and node 1 is the control plane."""
 
     number: int
 
@@ -50,13 +50,14 @@ class EmbeddedNode:
 
 @dataclass(frozen=True)
 class Folders:
-    """Where the embedded platform keeps its things."""
+    """The folders in which the embedded platform stores build results (`cache`) and cluster data (`state`)."""
 
     cache: Path
     state: Path
 
     @classmethod
     def of_user(cls) -> Folders:
+        """Return the current user's cache and state folders."""
         return cls(cache=cache_dir(), state=state_dir())
 
     @property
@@ -65,13 +66,14 @@ class Folders:
 
     @property
     def cluster_file(self) -> Path:
-        """What the cluster was made of: number of nodes, route, and the digest of its parts."""
+        """The JSON file that records how the cluster was created: its node count, install route and digests."""
         return self.state / "cluster.json"
 
     @property
     def archives(self) -> Path:
+        """The folder of built image archives."""
         return self.cache / "archives"
 
     def node(self, node: EmbeddedNode) -> Path:
-        """A node's disks, which survive a power-off."""
+        """Return the folder that holds a node's disks, which survive a power-off."""
         return self.state / "nodes" / node.name

@@ -15,19 +15,22 @@ from holdfast.programs.commands import CommandFailed, run
 
 CLIENT = "mvn"
 MISSING = f"{CLIENT} is not on the PATH"
-_COPY = "org.apache.maven.plugins:maven-dependency-plugin:2.8:copy-dependencies"
+_COPY_GOAL = "org.apache.maven.plugins:maven-dependency-plugin:2.8:copy-dependencies"
 _ARTIFACT = "<groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version>"
 
 
 def copy(specs: Sequence[str], target: Path) -> None:
-    """Download each `group:artifact:version`, and what it needs to run, past all caches. Raises CommandFailed."""
-    needed = "".join(f"<dependency>{_ARTIFACT.format(*spec.split(':'))}</dependency>" for spec in specs)
-    itself = f"<modelVersion>4.0.0</modelVersion>{_ARTIFACT.format('holdfast', 'image', 1)}"
+    """Download each `group:artifact:version` and its runtime dependencies into `target`, bypassing local caches.
+
+    Raises CommandFailed if Maven fails.
+    """
+    dependencies = "".join(f"<dependency>{_ARTIFACT.format(*spec.split(':'))}</dependency>" for spec in specs)
+    header = f"<modelVersion>4.0.0</modelVersion>{_ARTIFACT.format('holdfast', 'image', 1)}"
     with tempfile.TemporaryDirectory(prefix="holdfast-maven-") as name:
         scratch = Path(name)
-        (scratch / "pom.xml").write_text(f"<project>{itself}<dependencies>{needed}</dependencies></project>")
+        (scratch / "pom.xml").write_text(f"<project>{header}<dependencies>{dependencies}</dependencies></project>")
         flags = ["--batch-mode", "--quiet", "--strict-checksums", f"-Dmaven.repo.local={scratch / 'repository'}"]
-        command = [CLIENT, *flags, _COPY, "-DincludeScope=runtime", f"-DoutputDirectory={target}"]
+        command = [CLIENT, *flags, _COPY_GOAL, "-DincludeScope=runtime", f"-DoutputDirectory={target}"]
         try:
             run(command, cwd=scratch)
         except CommandFailed as failed:  # its first error is the cause, the others are general advice
@@ -45,23 +48,24 @@ class Jars:
 
     @property
     def prefix(self) -> Path:
+        """The cache folder that holds the jars."""
         return self.cache / "maven" / f"{self.name}-{digest(self.specs)}"
 
     def builds(self) -> list[str]:
-        """Name and version of each jar."""
+        """Return the name and version of each downloaded jar."""
         return sorted(jar.stem for jar in self.prefix.glob("*.jar"))
 
     def install(self, steps: Steps) -> None:
-        """Fetches them if missing. Raises Refusal with Maven's own words, which name the artifact."""
+        """Download the jars unless they are cached. Raises Refusal with Maven's error, which names the artifact."""
         if self.prefix.exists():
             return
-        cannot = f"{self.name} cannot be fetched from Maven Central"
+        headline = f"{self.name} cannot be fetched from Maven Central"
         if not shutil.which(CLIENT):
             remedy = "Install Maven (on Debian: `apt-get install maven`), then run the same command again."
-            raise Refusal(f"{cannot}: {MISSING}.", remedy, ExitCode.BUILD_FAILED)
+            raise Refusal(f"{headline}: {MISSING}.", remedy, ExitCode.BUILD_FAILED)
         try:
             with steps.step(f"fetching {', '.join(self.specs)} from Maven Central", usually_s=30):
                 build_once(self.prefix, lambda unfinished: copy(self.specs, unfinished))
         except CommandFailed as failed:
             remedy = "Check that Maven Central is reachable, then run the same command again."
-            raise Refusal(f"{cannot}: {failed}.", remedy, ExitCode.BUILD_FAILED) from failed
+            raise Refusal(f"{headline}: {failed}.", remedy, ExitCode.BUILD_FAILED) from failed

@@ -29,12 +29,12 @@ from holdfast_lab.embedded.outside import Outside
 from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults
 
-DEFAULT_NODES = 3  # a failed node leaves two, so that what ran on it has somewhere to go
+DEFAULT_NODES = 3  # if one node fails, two are left to take over its pods
 
 
 @dataclass
 class EmbeddedProvider:
-    """A real Kubernetes on this host."""
+    """Creates and manages a Kubernetes cluster on this host, with podman containers as nodes."""
 
     folders: Folders = field(default_factory=Folders.of_user)
     steps: Steps = field(default_factory=Steps)
@@ -50,76 +50,90 @@ class EmbeddedProvider:
 
     @property
     def outside(self) -> Outside:
+        """The manager of the servers that run next to the cluster, outside Kubernetes."""
         return Outside(self._containers())
 
-    def _facts(self) -> dict[str, object]:
-        """What the present cluster was made of; empty when there is none."""
+    def _read_record(self) -> dict[str, object]:
+        """Return the saved record of how the cluster was created, or an empty dict if there is no cluster."""
         try:
-            facts: dict[str, object] = json.loads(self.folders.cluster_file.read_text())
+            record: dict[str, object] = json.loads(self.folders.cluster_file.read_text())
         except (FileNotFoundError, ValueError):
             return {}
-        return facts
+        return record
 
     @property
     def route(self) -> InstallRoute:
-        """That of the present cluster; state that names none is of a compiled one."""
-        return routes.every(self.folders)[str(self._facts().get("route", Compiled.name))]
+        """The install route (prebuilt or compiled) of the existing cluster. Defaults to compiled if none is
+        recorded.
+        """
+        return routes.every(self.folders)[str(self._read_record().get("route", Compiled.name))]
 
     def _containers(self, count: int | None = None) -> NodeContainers:
-        facts = self._facts()
-        number = count or int(str(facts.get("nodes", DEFAULT_NODES)))
+        """Return the manager of the node containers. `count` defaults to the existing cluster's number of nodes."""
+        record = self._read_record()
+        number = count or int(str(record.get("nodes", DEFAULT_NODES)))
         return NodeContainers(
             folders=self.folders,
-            root=Path(str(facts.get("root", ""))),
+            root=Path(str(record.get("root", ""))),
             bin=self.route.bin,
             nodes=[EmbeddedNode(n) for n in range(1, number + 1)],
         )
 
     def cluster(self) -> EmbeddedCluster:
-        """The cluster as it was made; for kubectl."""
+        """Return the existing cluster, for running kubectl and loading images."""
         return EmbeddedCluster(self._containers())
 
     @staticmethod
-    def _made_of(route: InstallRoute) -> str:
-        """Digest of everything that a running cluster cannot take up later: programs and the nodes' files."""
+    def _cluster_digest(route: InstallRoute) -> str:
+        """Return a digest of the programs and node configuration. If it changes, the cluster must be recreated."""
         return digest([route.key(), HERE / "node", HERE / "kubeadm.py", HERE / "nodes.py"])
 
-    def _own_add_ons(self) -> Sequence[str]:
+    def _add_on_files(self) -> Sequence[str]:
+        """Return the file names of the add-on manifests to apply, including metrics-server if it has been built."""
         return [*addons.OWN, addons.METRICS] if platform_images.has_metrics(self.folders) else addons.OWN
 
-    def _add_ons(self) -> str:
-        """Digest of what a running cluster takes up when it is applied again."""
+    def _add_ons_digest(self) -> str:
+        """Return a digest of the add-ons. If it changes, they must be reapplied to the running cluster."""
         files = [HERE / "manifests", HERE / "addons.py", HERE / "ingress.py", *addons.AGENTS.values()]
-        return digest([*files, *self._own_add_ons()])
+        return digest([*files, *self._add_on_files()])
 
     def up(self, nodes: int = DEFAULT_NODES, archives: Archives = tuple) -> None:
+        """Create, restart or repair the cluster, and load the images that `archives()` returns."""
         host.require_root()
         RUN_DIR.mkdir(parents=True, exist_ok=True)
-        self._refuse_other_cluster()
+        self._require_no_other_cluster()
         with host.only_one(self.steps):
-            kept = self.route.name if self._facts().get("complete") else ""
-            tried = routes.candidates(kept, self.folders, self.steps.say)
-            if self._runs_as_wanted(nodes):
+            existing_route = self.route.name if self._read_record().get("complete") else ""
+            candidates = routes.candidates(existing_route, self.folders, self.steps.say)
+            if self._is_ready_and_current(nodes):
                 self.cluster().load(archives())
-                self.steps.say(f" ok the cluster runs ({nodes} node{'s' if nodes > 1 else ''})")
+                noun = "nodes" if nodes > 1 else "node"
+                self.steps.say(f" ok the cluster is running ({nodes} {noun})")
                 return
-            route = platform_images.prepare(tried, self.folders, self.steps, archives, nodes=not kept)
+            route = platform_images.prepare(candidates, self.folders, self.steps, archives, nodes=not existing_route)
             self._clear_if_outdated(nodes, route)
             self._bring_up(nodes, route, archives())
 
-    def _refuse_other_cluster(self) -> None:
+    def _require_no_other_cluster(self) -> None:
+        """Raise Refusal if this host already has an embedded cluster with a different state folder."""
         owner = RUN_DIR / "owner"
         if owner.exists() and Path(owner.read_text()) != self.folders.state and Path(owner.read_text()).exists():
             raise Refusal(
-                f"Another embedded cluster of this host is in the way: its state lies in {owner.read_text()}.",
-                "Remove it first: HOLDFAST_STATE set to that folder, then `holdfast down`.",
+                f"Another embedded cluster already exists on this host. Its state is in {owner.read_text()}.",
+                "Remove it first: set HOLDFAST_STATE to that folder, and run `holdfast down`.",
                 ExitCode.IN_THE_WAY,
             )
 
-    def _runs_as_wanted(self, nodes: int) -> bool:
-        facts = self._facts()
-        wanted = {"made_of": self._made_of(self.route), "add_ons": self._add_ons(), "nodes": nodes, "complete": True}
-        if any(facts.get(name) != value for name, value in wanted.items()):
+    def _is_ready_and_current(self, nodes: int) -> bool:
+        """Return whether the cluster is ready, has this number of nodes, and matches the current configuration."""
+        record = self._read_record()
+        expected = {
+            "made_of": self._cluster_digest(self.route),
+            "add_ons": self._add_ons_digest(),
+            "nodes": nodes,
+            "complete": True,
+        }
+        if any(record.get(name) != value for name, value in expected.items()):
             return False
         containers = self._containers()
         if len(containers.running()) != nodes or not network.is_up():
@@ -128,82 +142,92 @@ class EmbeddedProvider:
         return cluster.answers() and not cluster.not_ready()
 
     def _clear_if_outdated(self, nodes: int, route: InstallRoute) -> None:
-        facts = self._facts()
-        if facts and not facts.get("complete"):
-            self.steps.say("the last `up` was interrupted; making the cluster anew")
+        """Remove the cluster if its creation was interrupted, or if its programs, settings or node count differ."""
+        record = self._read_record()
+        if record and not record.get("complete"):
+            self.steps.say("the last `holdfast up` was interrupted; recreating the cluster")
             self._remove()
-        elif facts and (facts.get("made_of") != self._made_of(route) or facts.get("nodes") != nodes):
+        elif record and (record.get("made_of") != self._cluster_digest(route) or record.get("nodes") != nodes):
             self.steps.say(
-                "the cluster that is here was made from other parts or for another number of nodes; recreating it"
+                "the existing cluster has different programs, settings or a different number of nodes; recreating it"
             )
             self._remove()
 
-    def _bring_up(self, nodes: int, route: InstallRoute, of_systems: Sequence[ImageArchive]) -> None:
+    def _bring_up(self, nodes: int, route: InstallRoute, system_archives: Sequence[ImageArchive]) -> None:
+        """Start the nodes, set up Kubernetes and its add-ons where necessary, and wait until they are ready."""
         root = images.node_root(self.folders, self.steps)
-        own = platform_images.own_archives(route, self.folders, self.steps)
-        archives = [*own, *of_systems]
-        again = bool(self._facts().get("complete"))
-        same = again and self._facts().get("add_ons") == self._add_ons()
-        self._remember(nodes, root, route, complete=again)
+        platform_archives = platform_images.own_archives(route, self.folders, self.steps)
+        archives = [*platform_archives, *system_archives]
+        cluster_exists = bool(self._read_record().get("complete"))
+        add_ons_current = cluster_exists and self._read_record().get("add_ons") == self._add_ons_digest()
+        self._write_record(nodes, root, route, complete=cluster_exists)
         containers = self._containers(nodes)
         cluster = EmbeddedCluster(containers)
         network.up()
         (RUN_DIR / "owner").write_text(str(self.folders.state))
-        if not again:
+        if not cluster_exists:
             with self.steps.step("copying images to the nodes", usually_s=15):
-                store = seed.seed(archives, root, self.folders, like=own)
+                store = seed.seed(archives, root, self.folders, like=platform_archives)
                 for node in containers.nodes:
                     seed.plant(store, self.folders.node(node) / "containerd")
         started, last_write = time.time(), self._last_etcd_write()
         with self.steps.step("starting the nodes", usually_s=2):
-            nodes_ran = bool(containers.running())
-            if not nodes_ran:
+            nodes_were_running = bool(containers.running())
+            if not nodes_were_running:
                 self.outside.stop_all()
-                containers.forget()  # after a power cut podman remembers what is no more
+                containers.forget()  # after a power cut, podman still lists containers that no longer exist
             containers.start(containers.nodes)
             cluster.load(archives)
-        with self.steps.step("setting up the control plane", usually_s=1 if again else 10):
+        with self.steps.step("setting up the control plane", usually_s=1 if cluster_exists else 10):
             cluster.init(route)
             cluster.wait_for_answer()
-            if not same:
+            if not add_ons_current:
                 cluster.grant()
-        with self.steps.step("joining the other nodes and the add-ons", usually_s=1 if again else 8):
+        with self.steps.step(
+            "joining the worker nodes and installing the add-ons", usually_s=1 if cluster_exists else 8
+        ):
             cluster.join()
-            if not same:
-                cluster.add_ons(route, self._own_add_ons())
+            if not add_ons_current:
+                cluster.add_ons(route, self._add_on_files())
         with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
-            cluster.wait_until_ready(since=0.0 if nodes_ran else started)
+            cluster.wait_until_ready(since=0.0 if nodes_were_running else started)
             cluster.label_zones()
-        if again and not same and platform_images.has_metrics(self.folders):
+        if cluster_exists and not add_ons_current and platform_images.has_metrics(self.folders):
             with self.steps.step("waiting for the first metrics", usually_s=25):
                 cluster.wait_for_metrics()
-        if again and not nodes_ran:  # what ended together with its node has not failed by itself
+        if cluster_exists and not nodes_were_running:
+            # Record the downtime as a fault, so that the resulting container restarts do not count as crashes.
             client = Client.connect(self.kubeconfig, None)
             ensure_namespace(client)
             fault_log.remember(client, "all machines", started - last_write, clock=lambda: last_write)
-        self._remember(nodes, root, route, complete=True, add_ons=self._add_ons())
+        self._write_record(nodes, root, route, complete=True, add_ons=self._add_ons_digest())
 
     def _last_etcd_write(self) -> float:
-        """When etcd wrote for the last time, which it does every few seconds; now if it has never run."""
-        written = (self.folders.node(EmbeddedNode(1)) / "etcd/member/wal").glob("*.wal")
-        return max((file.stat().st_mtime for file in written), default=time.time())
+        """Return the Unix time of etcd's last write, or the current time if it has never run.
 
-    def _remember(self, nodes: int, root: Path, route: InstallRoute, *, complete: bool, add_ons: str = "") -> None:
+        etcd writes every few seconds, so this shows when the cluster stopped.
+        """
+        wal_files = (self.folders.node(EmbeddedNode(1)) / "etcd/member/wal").glob("*.wal")
+        return max((file.stat().st_mtime for file in wal_files), default=time.time())
+
+    def _write_record(self, nodes: int, root: Path, route: InstallRoute, *, complete: bool, add_ons: str = "") -> None:
+        """Save how the cluster was created. `complete` says whether creation finished; `add_ons` is their digest."""
         self.folders.state.mkdir(parents=True, exist_ok=True)
-        facts = {
+        record = {
             "nodes": nodes,
             "root": str(root),
             "route": route.name,
-            "made_of": self._made_of(route),
+            "made_of": self._cluster_digest(route),
             "complete": complete,
             "add_ons": add_ons,
         }
-        self.folders.cluster_file.write_text(json.dumps(facts))
+        self.folders.cluster_file.write_text(json.dumps(record))
 
     def down(self, *, purge: bool = False) -> None:
+        """Remove the cluster. With `purge`, also delete the cached programs and images."""
         host.require_root()
         RUN_DIR.mkdir(parents=True, exist_ok=True)
-        self._refuse_other_cluster()
+        self._require_no_other_cluster()
         with host.only_one(self.steps):
             with self.steps.step("removing the cluster", usually_s=3):
                 self._remove()
@@ -215,44 +239,54 @@ class EmbeddedProvider:
         shutil.rmtree(RUN_DIR, ignore_errors=True)
 
     def _remove_interrupted_builds(self) -> None:
-        """A killed buildah leaves its working container mounted. Finished images stay in the cache."""
+        """Remove the working containers and mounts that a killed buildah left behind. Finished images stay cached."""
         store = images.build_store(self.folders)
         if store.root.exists() and shutil.which("buildah"):
             run(["buildah", *store.storage_flags(), "rm", "--all"], env=store.env(), check=False)
         unmount_below(store.root)
 
     def _remove(self) -> None:
+        """Remove the cluster's containers, network and state folder."""
         if shutil.which("podman"):
             self._containers().remove()
         network.down()
-        # The stores of the nodes have some ten thousand files each: side by side, and not by Python.
+        # Each node has tens of thousands of files. Running `rm` in parallel is faster than deleting them from Python.
         stores = [str(path) for path in self.folders.state.glob("nodes/*")]
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda store: run(["rm", "-rf", "--", store], check=False), stores))
         shutil.rmtree(self.folders.state, ignore_errors=True)
 
     def nodes(self) -> Sequence[NodeState]:
-        if not self._facts():
+        if not self._read_record():
             return ()
         containers = self._containers()
-        found = containers.podman.containers()
-        alive, since = {one.name for one in found if one.alive}, {one.name: one.started for one in found}
+        existing = containers.podman.containers()
+        alive = {container.name for container in existing if container.alive}
+        start_times = {container.name: container.started for container in existing}
         return [
-            NodeState(one.name, one.name in alive, one.address, since.get(one.name, 0.0)) for one in containers.nodes
+            NodeState(node.name, node.name in alive, node.address, start_times.get(node.name, 0.0))
+            for node in containers.nodes
         ]
 
     def status(self) -> ClusterStatus:
-        if not self._facts():
-            return ClusterStatus(self.name, running=False, summary="there is no cluster; `holdfast up` makes one")
-        nodes, missing = self.nodes(), ["all nodes are off"]
-        if any(node.powered for node in nodes):
-            missing = self.cluster().not_ready() if self.route.is_there() else ["its programs are not in the cache"]
-        summary = f"not ready: {', '.join(missing)}; `holdfast up` repairs it"
-        summary = summary if missing else f"ready ({self.route.name} route)"
+        if not self._read_record():
+            return ClusterStatus(self.name, running=False, summary="there is no cluster; `holdfast up` creates one")
+        nodes = self.nodes()
+        if not any(node.powered for node in nodes):
+            missing = ["all nodes are off"]
+        elif self.route.is_there():
+            missing = self.cluster().not_ready()
+        else:
+            missing = ["the Kubernetes binaries are missing from the cache"]
+        if missing:
+            summary = f"not ready: {', '.join(missing)}; `holdfast up` repairs it"
+        else:
+            summary = f"ready ({self.route.name} route)"
         return ClusterStatus(self.name, running=not missing, summary=summary, nodes=nodes)
 
     def doctor(self) -> list[Need]:
-        there = [name for name, route in routes.every(self.folders).items() if route.is_there()]
-        first = "fetches them from conda-forge" if conda.client() else f"compiles them in 10 minutes: {conda.MISSING}"
-        detail = f"in the cache ({', '.join(there)})" if there else f"the first `up` {first}"
+        """Return the host requirements that `holdfast doctor` reports."""
+        cached_routes = [name for name, route in routes.every(self.folders).items() if route.is_there()]
+        action = "fetches them from conda-forge" if conda.client() else f"compiles them in 10 minutes: {conda.MISSING}"
+        detail = f"in the cache ({', '.join(cached_routes)})" if cached_routes else f"the first `up` {action}"
         return [*host.needs(self.folders), Need("programs of the cluster", True, detail)]

@@ -1,4 +1,4 @@
-"""Podman with storage and settings of our own: the user's podman is never touched."""
+"""Runs podman with separate storage and settings, so that the user's containers and images are never affected."""
 
 from __future__ import annotations
 
@@ -13,18 +13,19 @@ from holdfast_lab.embedded import host
 
 @dataclass(frozen=True)
 class Container:
-    """A container as podman remembers it, and whether its first process really lives."""
+    """A container as listed by `podman ps`."""
 
     name: str
     state: str
     pid: int
-    started: float = 0.0  # seconds of the wall clock
+    started: float = 0.0  # Unix time
 
     @property
     def alive(self) -> bool:
-        """Asks the kernel: podman keeps saying "running" if conmon and the container were killed together.
+        """Whether the container's main process is running, according to /proc.
 
-        A zombie (state Z in proc(5) `stat`) does not count; on some hosts it is never reaped.
+        podman keeps reporting "running" if conmon and the container were killed together. A zombie (state Z in proc(5)
+        `stat`) does not count, because some hosts never reap it.
         """
         if self.pid <= 0:
             return False
@@ -37,13 +38,13 @@ class Container:
 
 @dataclass(frozen=True)
 class Podman:
-    """Podman below one folder: `root` holds storage, `run_root` what a reboot would clear."""
+    """A podman with private storage: `root` holds persistent data, and `run_root` the state that a reboot clears."""
 
     root: Path
     run_root: Path
 
-    def _settings(self) -> Path:
-        """Rewritten when it differs, since the ulimits depend on the host."""
+    def _ensure_config_file(self) -> Path:
+        """Write containers.conf if it is missing or outdated, and return its path. Its ulimits depend on the host."""
         limits = ", ".join(f'"{limit}"' for limit in host.ulimits())
         text = (
             f"[containers]\ndefault_ulimits = [{limits}]\n"
@@ -57,7 +58,7 @@ class Podman:
         return path
 
     def storage_flags(self) -> list[str]:
-        """The flags that podman and buildah share."""
+        """Return the flags that point podman or buildah at this storage."""
         return [
             "--root",
             str(self.root / "storage"),
@@ -68,16 +69,16 @@ class Podman:
         ]
 
     def env(self) -> dict[str, str]:
-        """Environment that points podman and buildah at our settings."""
-        return {"CONTAINERS_CONF": str(self._settings())}
+        """Return the environment variables that point podman or buildah at holdfast's containers.conf."""
+        return {"CONTAINERS_CONF": str(self._ensure_config_file())}
 
     def __call__(self, *args: str | Path, within: float | None = 120, check: bool = True) -> str:
-        """Run podman; the limit of two minutes is ten times what its slowest call takes here."""
+        """Run podman and return its output. The default timeout (`within`) is ten times the slowest measured call."""
         flags = [*self.storage_flags(), "--tmpdir", str(self.run_root / "libpod")]
         return run(["podman", *flags, *args], env=self.env(), within=within, check=check).stdout
 
     def containers(self) -> list[Container]:
-        """All containers of this storage; an unreadable storage counts as none."""
+        """Return all containers in this storage, or an empty list if the storage cannot be read."""
         try:
             rows = json.loads(self("ps", "--all", "--format", "json") or "[]")
         except (CommandFailed, ValueError):
@@ -88,8 +89,8 @@ class Podman:
         ]
 
     def container(self, name: str) -> Container | None:
-        """One container by name."""
-        return next((c for c in self.containers() if c.name == name), None)
+        """Return the container with this name, or None."""
+        return next((container for container in self.containers() if container.name == name), None)
 
     def exec(self, name: str, command: Sequence[str], *, within: float | None = 120, check: bool = True) -> str:
         """Run a program in a container and return its standard output."""

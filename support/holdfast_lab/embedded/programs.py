@@ -1,4 +1,4 @@
-"""The lab's Go programs: the optional ones, and a whole cluster on the compiled route."""
+"""Builds the lab's Go programs: the optional ones, and Kubernetes itself when it is compiled from source."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ KUBERNETES = "v1.36.3"
 
 _VERSION = "k8s.io/component-base/version"
 _KUBE_FLAGS = f"-X {_VERSION}.gitVersion={KUBERNETES} -X {_VERSION}.gitMajor=1 -X {_VERSION}.gitMinor=36"
-# Packages that are compiled without inlining, which shortens their build. A cluster spends little time in them:
-# what reads, stores and serves its objects is not among them.
+# Packages that are compiled without inlining, which shortens the build. A cluster spends little time in them:
+# they do not include the code that reads, stores and serves API objects.
 _SELDOM_RUN = (
     *(f"k8s.io/client-go/{part}" for part in ("applyconfigurations", "informers", "kubernetes", "listers")),
     *("k8s.io/kubernetes", "k8s.io/kubectl", "sigs.k8s.io/kustomize", "sigs.k8s.io/controller-runtime"),
@@ -27,15 +27,18 @@ _SELDOM_RUN = (
 )
 
 
-def _program(name: str, package: str, usually_s: float, module: str = "", **more: Any) -> Program:
-    """`module` is its folder below programs/, if not its name. What the programs of one share is compiled once."""
-    return Program(name, package, usually_s, HERE / "programs" / (module or name), seldom_run=_SELDOM_RUN, **more)
+def _program(name: str, package: str, usually_s: float, module: str = "", **options: Any) -> Program:
+    """Define a Go program to build. `module` is its folder under programs/, and defaults to `name`.
+
+    Programs in the same module compile their shared dependencies only once.
+    """
+    return Program(name, package, usually_s, HERE / "programs" / (module or name), seldom_run=_SELDOM_RUN, **options)
 
 
 KUBE = _program("kube", "./kube", 440, link_flags=_KUBE_FLAGS, module="kubernetes")
 COREDNS = _program("coredns", "./coredns", 10, module="kubernetes")
 CONTOUR_MODULE = "github.com/projectcontour/contour"
-# This one import keeps Contour from the libraries of this Kubernetes; older ones of its own take a minute to compile.
+# Only this import stops Contour from sharing this Kubernetes version's libraries. Older ones add a minute of compiling.
 _TRACKER = Patch(
     CONTOUR_MODULE,
     "internal/contour/handler.go",
@@ -57,51 +60,56 @@ DAPRD = _program("daprd", f"{_DAPR}/cmd/daprd", 240, module="dapr", patch=_COMPO
 
 
 def path_of(program: Program, folders: Folders) -> Path:
-    """Where the built program lies, or will lie."""
+    """Return the path of a program's binary in the cache, whether or not it has been built yet."""
     return go_build.path_of(program, folders.cache)
 
 
 def are_built(folders: Folders) -> bool:
-    """Whether all programs of a cluster are there."""
+    """Return whether Kubernetes, CoreDNS and Contour have all been compiled."""
     return all(path_of(program, folders).exists() for program in ALL)
 
 
 def download(program: Program, folders: Folders, steps: Steps) -> None:
-    """Download the modules of a program. Raises Refusal that names the first one that cannot be had."""
+    """Download a program's Go modules. Raises a Refusal that names the first unavailable module."""
     with go_build.compiler(program, folders.cache, steps) as tool:
         go_build.download(tool, steps)
 
 
 def build(program: Program, folders: Folders, steps: Steps) -> Path:
-    """Builds one program for this host unless it is there. Raises Refusal."""
+    """Compile a program for this host unless it is cached, and return its path. Raises Refusal on failure."""
     return go_build.build(program, folders.cache, steps)
 
 
 def build_all(folders: Folders, steps: Steps) -> None:
-    """Build what a cluster lacks of its programs in one go: one is linked while others compile. Refuses as `build`.
+    """Compile whichever of Kubernetes, CoreDNS and Contour are not cached. Raises Refusal on failure.
 
-    Go's caches stay until Contour's manifests are taken from its module.
+    A single build lets Go link one program while it compiles the others. Go's caches are kept, because Contour's
+    manifests still have to be copied from its module.
     """
     if are_built(folders):
         return
-    made = folders.cache / "programs" / ".all"
-    made.mkdir(parents=True, exist_ok=True)
+    output_dir = folders.cache / "programs" / ".all"
+    output_dir.mkdir(parents=True, exist_ok=True)
     with go_build.compiler(KUBE, folders.cache, steps) as tool:
         if missing := [program for program in ALL if not path_of(program, folders).exists()]:
-            names, usually_s = ", ".join(one.name for one in missing), sum(one.usually_s for one in missing)
+            names = ", ".join(program.name for program in missing)
+            usually_s = sum(program.usually_s for program in missing)
             with steps.step(f"compiling {names}", usually_s=usually_s):
-                go_build.compile_into(tool, missing, made)
+                go_build.compile_into(tool, missing, output_dir)
         for program in missing:  # Go names each after its package
-            go_build.keep(program, (made / Path(program.package).name).rename(path_of(program, folders)))
+            go_build.keep(program, (output_dir / Path(program.package).name).rename(path_of(program, folders)))
 
 
 def manifests_of(program: Program, module: str, path: str, folders: Folders) -> Path:
-    """The file or folder of manifests that comes with the module of a program, kept beside the built program."""
+    """Copy the manifests at `path` in a Go module to the cache if necessary, and return the cached file or folder."""
 
     def copy(unfinished: Path) -> None:
         with go_build.compiler(program, folders.cache, Steps()) as tool:
-            found = tool.folder_of(module) / path
-            shutil.copytree(found, unfinished) if found.is_dir() else shutil.copy(found, unfinished)
+            source = tool.folder_of(module) / path
+            if source.is_dir():
+                shutil.copytree(source, unfinished)
+            else:
+                shutil.copy(source, unfinished)
             go.forget(folders.cache)
 
     name = f"{program.name}-manifests-{digest([program.source / 'go.mod'])}"

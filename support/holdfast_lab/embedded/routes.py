@@ -1,4 +1,4 @@
-"""Routes: the two ways to get the programs of a cluster, prebuilt or compiled, and the choice between them."""
+"""Chooses the install route: whether the cluster's programs are downloaded prebuilt or compiled from source."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ VARIABLE = "HOLDFAST_ROUTE"
 
 
 class InstallRoute(Protocol):
-    """Kubernetes, etcd, CoreDNS and an ingress controller from one set of sources."""
+    """A method of obtaining Kubernetes, etcd, CoreDNS and an ingress controller: prebuilt or compiled."""
 
     @property
     def name(self) -> str:
-        """As HOLDFAST_ROUTE and the cluster's state call it."""
+        """The route's name, as used in HOLDFAST_ROUTE and in the cluster's saved state."""
 
     @property
     def bin(self) -> Path:
@@ -31,7 +31,7 @@ class InstallRoute(Protocol):
 
     @property
     def kubernetes(self) -> str:
-        """Its version, which is also the tag of the control plane's images; known after `download`."""
+        """The Kubernetes version, which is also the tag of the control plane's images. Available after `download`."""
 
     @property
     def etcd(self) -> str:
@@ -39,59 +39,63 @@ class InstallRoute(Protocol):
 
     @property
     def ingress(self) -> Sequence[str]:
-        """The workloads of the ingress controller, as kubectl names them."""
+        """The workloads of the ingress controller, each as kind/name."""
 
     def key(self) -> str:
-        """Digest that changes with any of its programs."""
+        """Return a digest that changes whenever one of the route's programs does."""
 
     def is_there(self) -> bool:
-        """Whether the cache has its programs."""
+        """Return whether the route's programs are in the cache."""
 
     def download(self, steps: Steps) -> None:
-        """Fetch what the cache lacks, so that a registry's refusal comes early. Raises Refusal."""
+        """Download whatever is not cached, so that registry errors appear before a long build. Raises Refusal."""
 
     def build(self, steps: Steps) -> None:
-        """Make the programs from what was downloaded. Raises Refusal."""
+        """Build the programs from the downloaded sources. Raises Refusal on failure."""
 
     def recipes(self, steps: Steps) -> list[Recipe]:
-        """The images with its programs."""
+        """Return the build recipes of the container images for the route's programs."""
 
     def entrance(self, control_plane: str) -> list[dict[str, Any]]:
-        """The objects of the ingress controller; `control_plane` is that node's address, empty if it is not known."""
+        """Return the ingress controller's manifests. `control_plane` is that node's IP address, or "" if unknown."""
 
 
 def every(folders: Folders) -> dict[str, InstallRoute]:
-    """The routes by name, the preferred one first."""
-    both: list[InstallRoute] = [Prebuilt(folders), Compiled(folders)]
-    return {route.name: route for route in both}
+    """Return all install routes by name, with the preferred one first."""
+    routes: list[InstallRoute] = [Prebuilt(folders), Compiled(folders)]
+    return {route.name: route for route in routes}
 
 
-def candidates(kept: str, folders: Folders, say: Callable[[str], object]) -> list[InstallRoute]:
-    """The routes to try, in order. `kept` is the route of a cluster that exists, empty if there is none."""
-    routes, wanted = every(folders), os.environ.get(VARIABLE, "")
-    if wanted and wanted not in routes:
-        raise Refusal(f"{VARIABLE} is {wanted!r}.", f"Choose one of: {', '.join(routes)}.", ExitCode.USAGE)
-    if kept and wanted not in ("", kept):
-        say(f"the cluster keeps the {kept} route until `holdfast down`, whatever {VARIABLE} says")
-    if kept or wanted:
-        return [routes[kept or wanted]]
+def candidates(existing: str, folders: Folders, report: Callable[[str], object]) -> list[InstallRoute]:
+    """Return the install routes to try, in order. `existing` is the existing cluster's route, or "" if none."""
+    routes, requested = every(folders), os.environ.get(VARIABLE, "")
+    if requested and requested not in routes:
+        message = f"{VARIABLE} has the unknown value {requested!r}."
+        raise Refusal(message, f"Choose one of: {', '.join(routes)}.", ExitCode.USAGE)
+    if existing and requested not in ("", existing):
+        report(f"ignoring {VARIABLE}: the existing cluster keeps the {existing} route until `holdfast down`")
+    if existing or requested:
+        return [routes[existing or requested]]
     if conda.client() or routes[Prebuilt.name].is_there():
         return list(routes.values())
-    slow = "" if routes[Compiled.name].is_there() else ", which takes about 10 minutes on two cores"
-    say(f"{conda.MISSING}: Kubernetes is compiled from source{slow}")
+    duration_note = "" if routes[Compiled.name].is_there() else ", which takes about 10 minutes on two cores"
+    report(f"{conda.MISSING}: Kubernetes is compiled from source{duration_note}")
     return [routes[Compiled.name]]
 
 
 def from_first_that_works(
     routes: Sequence[InstallRoute], attempt: Callable[[InstallRoute], object], steps: Steps
 ) -> Sequence[InstallRoute]:
-    """The first route with which `attempt` succeeds, and those behind it. Raises the Refusal of the last one."""
+    """Call `attempt` with each route until one succeeds. Return that route, followed by the untried ones.
+
+    If every route fails to build, the last Refusal is raised.
+    """
     route, *others = routes
     try:
         attempt(route)
     except Refusal as refusal:
         if not others or refusal.exit_code != ExitCode.BUILD_FAILED:
             raise
-        steps.say(f"{refusal.sentence} Taking the {others[0].name} route instead.")
+        steps.say(f"{refusal.sentence} Falling back to the {others[0].name} route.")
         return from_first_that_works(others, attempt, steps)
     return routes

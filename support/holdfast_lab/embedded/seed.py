@@ -1,7 +1,7 @@
 """Seeds new nodes with a copy of one containerd store, instead of importing the images on each.
 
-What an image consists of is never written to after the import (contents are named by their digest, layers are only read
-by overlay mounts), so a copy shares these files by hard links; only the two small databases are copied for real.
+Image files never change after the import: blobs are named by their digest, and overlay mounts only read the layers.
+So the copies share these files through hard links, and only containerd's two small databases are really copied.
 """
 
 from __future__ import annotations
@@ -28,36 +28,40 @@ kill %1 && wait
 
 
 def mark(archive: ImageArchive) -> str:
-    """Name of the file by which a node's store says that it holds an archive."""
+    """Return the name of the marker file that records that a containerd store has imported this archive."""
     return f".holdfast-{archive.path.stem}"
 
 
 def outdated_by(archive: ImageArchive, store: Path) -> list[Path]:
-    """Marks in a node's store of other archives with images of the same names, which this one replaces."""
-    found = [path for path in store.glob(".holdfast-*") if path.name != mark(archive)]
-    return [path for path in found if path.name.rpartition("-")[0] == f".holdfast-{archive.family}"]
+    """Return the marker files, in a node's containerd store, of other versions of this image archive."""
+    markers = [path for path in store.glob(".holdfast-*") if path.name != mark(archive)]
+    return [path for path in markers if path.name.rpartition("-")[0] == f".holdfast-{archive.family}"]
 
 
 def seed(archives: Sequence[ImageArchive], root: Path, folders: Folders, like: Sequence[ImageArchive] = ()) -> Path:
-    """A containerd store that holds the images of the archives, filled once per set of archives.
+    """Return a cached containerd store with the archives' images, building it once for each set of archives.
 
-    Where there is one with the archives `like`, which are some of them, it begins as a copy of that.
+    `root` is the nodes' root file system. `like` is a subset of the archives: if a store for that subset is cached,
+    the new store starts as a copy of it.
     """
-    target, others = (
-        folders.cache / "seeds" / digest([str(root), *(archive.path.name for archive in some)])
-        for some in (archives, like)
-    )
+
+    def store_path(contents: Sequence[ImageArchive]) -> Path:
+        return folders.cache / "seeds" / digest([str(root), *(archive.path.name for archive in contents)])
+
+    target = store_path(archives)
+    base_store = store_path(like)
 
     def fill(unfinished: Path) -> None:
+        """Import the archives into the store that is being built, using containerd in a temporary container."""
         unfinished.mkdir(parents=True)
-        if others.exists():
-            plant(others, unfinished)
+        if base_store.exists():
+            plant(base_store, unfinished)
         podman = Podman(root=folders.cache / "seeding", run_root=RUN_DIR / "seeding")
         mounts = ["--volume", f"{unfinished}:/var/lib/containerd", "--volume", f"{folders.archives}:/opt/archives:ro"]
         flags = ["--rm", "--privileged", "--network", "none", "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec"]  # noqa: S108
-        lacking = [archive.path for archive in archives if not (unfinished / mark(archive)).exists()]
+        missing = [archive.path for archive in archives if not (unfinished / mark(archive)).exists()]
         with ExitStack() as files:
-            names = [files.enter_context(thin_archive.for_store(path, unfinished)) for path in lacking]
+            names = [files.enter_context(thin_archive.for_store(path, unfinished)) for path in missing]
             podman("run", *flags, *mounts, "--rootfs", f"{root}:O", "bash", "-c", IMPORT, "seed", *names, within=None)
         for archive in archives:
             (unfinished / mark(archive)).touch()
@@ -68,14 +72,15 @@ def seed(archives: Sequence[ImageArchive], root: Path, folders: Folders, like: S
 
 
 def plant(store: Path, target: Path) -> None:
-    """Give a new node the images of a store; a node that has a store of its own keeps it."""
+    """Copy a containerd store to `target`, unless `target` already contains one."""
     if any(target.glob("io.containerd.*")):
         return
     target.parent.mkdir(parents=True, exist_ok=True)
     shutil.rmtree(target, ignore_errors=True)
-    # Links need one file system; elsewhere a real copy does the same, slower.
-    same = store.stat().st_dev == target.parent.stat().st_dev
-    run(["cp", "--archive", *(["--link"] if same else []), store, target])
+    # Hard links only work within one file system. Otherwise, fall back to a slower real copy.
+    same_file_system = store.stat().st_dev == target.parent.stat().st_dev
+    link_flags = ["--link"] if same_file_system else []
+    run(["cp", "--archive", *link_flags, store, target])
     for name in DATABASES:
         (target / name).unlink()
         shutil.copy2(store / name, target / name)

@@ -1,7 +1,7 @@
-"""Images of reference systems and of the suite's own pods.
+"""Builds the container images of the example systems and of holdfast's own pods.
 
-Those of one system are one archive, in which they share their layers. What systems have in common and the observer are
-archives of their own, so that nodes import them once.
+The images of one system go into one archive, where they share layers. The observer and each image that several systems
+use have separate archives, so that nodes import them only once.
 """
 
 from __future__ import annotations
@@ -27,13 +27,14 @@ from holdfast_lab.embedded.layout import HERE, Folders
 COMMON = examples_dir() / "common"
 OBSERVER = package_dir() / "observer"
 USUALLY_S = 30.0  # for one image
-PROGRAMS = {one.name: one for one in (programs.JAEGER, *programs.OPERATORS, programs.DAPRD)}  # for images.yaml
+# The values that `program` can have in images.yaml.
+PROGRAMS = {program.name: program for program in (programs.JAEGER, *programs.OPERATORS, programs.DAPRD)}
 FETCHED = {"seaweedfs": ("seaweedfs>=4.18,<5",)}  # optional programs from conda-forge
-_AT_ONCE = 3  # archives: a build waits for the package server and the disk about as long as it computes
+_PARALLEL_BUILDS = 3  # a build spends about half its time waiting for the package server and the disk
 
 
 def recipe(folder: Path, entry: dict[str, Any]) -> images.Recipe:
-    """An entry of images.yaml in a folder; the entry's paths are below it."""
+    """Return the build recipe for an entry of images.yaml. The entry's paths are relative to `folder`."""
     requirements, program = entry.get("requirements"), entry.get("program")
     containerfile = (folder / entry["containerfile"]).read_text()
     return images.Recipe(
@@ -42,113 +43,155 @@ def recipe(folder: Path, entry: dict[str, Any]) -> images.Recipe:
         files={inside: folder / source for inside, source in entry.get("files", {}).items()},
         requirements=folder / requirements if requirements else None,
         program=PROGRAMS[program] if program else None,
-        base=_base(containerfile),
+        base=_base_recipe(containerfile),
     )
 
 
-def _base(containerfile: str) -> images.Recipe | None:
-    """The common image that a Containerfile begins with, if it is one."""
-    first = re.findall(r"^FROM (\S+)", containerfile, re.MULTILINE)[0]
-    return next((recipe(COMMON, entry) for entry in entries(COMMON).values() if first in entry["names"]), None)
+def _base_recipe(containerfile: str) -> images.Recipe | None:
+    """Return the recipe of a Containerfile's FROM image if that is one of the examples' common images, or None."""
+    base_image = re.findall(r"^FROM (\S+)", containerfile, re.MULTILINE)[0]
+    return next((recipe(COMMON, entry) for entry in entries(COMMON).values() if base_image in entry["names"]), None)
 
 
 def entries(folder: Path) -> Any:
-    """What images.yaml of a folder lists."""
+    """Parse the images.yaml in a folder."""
     return yaml.safe_load((folder / "images.yaml").read_text())
 
 
-def _archive(name: str, recipes: Sequence[images.Recipe], steps: Steps) -> ImageArchive:
-    names = [name for one in recipes for name in one.names]  # one more, and it must reach the nodes
-    key = digest([*(one.key() for one in recipes), *names, HERE / "images.py"])
+def _build_archive(name: str, recipes: Sequence[images.Recipe], steps: Steps) -> ImageArchive:
+    """Return an archive with the recipes' images, building it unless it is cached."""
+    # The image names are part of the cache key, so that a new tag also reaches the nodes.
+    image_names: list[str] = []
+    for image in recipes:
+        image_names.extend(image.names)
+    key = digest([*(image.key() for image in recipes), *image_names, HERE / "images.py"])
     return images.archive(name, lambda: recipes, key, Folders.of_user(), steps, usually_s=USUALLY_S * len(recipes))
 
 
-def _builders(folder: Path, steps: Steps) -> dict[str, Callable[[], ImageArchive]]:
-    """What builds each archive of a system, by its name; none for a common image whose optional program is absent."""
-    own = [entry for entry in entries(folder) if "common" not in entry]
-    own = [entry for entry in own if "only_with" not in entry or environment_of(entry["only_with"]).is_there()]
-    shared = {name: recipe(COMMON, entries(COMMON)[name]) for one in entries(folder) for name in one.get("common", [])}
-    recipes = {f"common-{name}": [one] for name, one in shared.items() if _can_be_built(one)}
-    found: dict[str, Callable[[], ImageArchive]]
-    found = {name: partial(_archive, name, some, steps) for name, some in recipes.items()}
-    name = folder.name.replace("_", "-")
-    return found | ({name: lambda: _archive(name, [_fetched(folder, one, steps) for one in own], steps)} if own else {})
+def _archive_builders(folder: Path, steps: Steps) -> dict[str, Callable[[], ImageArchive]]:
+    """Return a build function for each image archive of the system in `folder`, by archive name.
+
+    Common images and `only_with` entries are left out if their optional program has not been added.
+    """
+    builders: dict[str, Callable[[], ImageArchive]] = {}
+    system_entries: list[dict[str, Any]] = []
+    for entry in entries(folder):
+        if "common" in entry:
+            for name in entry["common"]:
+                image = recipe(COMMON, entries(COMMON)[name])
+                if _can_be_built(image):
+                    builders[f"common-{name}"] = partial(_build_archive, f"common-{name}", [image], steps)
+        elif "only_with" not in entry or environment_of(entry["only_with"]).is_there():
+            system_entries.append(entry)
+    system_name = folder.name.replace("_", "-")
+
+    def build_system_archive() -> ImageArchive:
+        return _build_archive(
+            system_name, [_recipe_with_packages(folder, entry, steps) for entry in system_entries], steps
+        )
+
+    if system_entries:
+        builders[system_name] = build_system_archive
+    return builders
 
 
 @dataclass(frozen=True, kw_only=True)
-class _WithPackages(images.Recipe):
-    """Its key is kept in `note`: every command asks for it several times, and reading the packages takes seconds."""
+class _RecipeWithPackages(images.Recipe):
+    """An image recipe that includes downloaded packages, and stores its cache key in a file.
 
-    note: Path
+    Every command needs the key several times, and hashing the packages takes seconds.
+    """
+
+    key_file: Path
 
     def key(self) -> str:
-        return build_once(self.note, self._write_key).read_text()
+        return build_once(self.key_file, self._write_key).read_text()
 
     def _write_key(self, file: Path) -> None:
         file.write_text(super().key())
 
 
-def _fetched(folder: Path, entry: dict[str, Any], steps: Steps) -> images.Recipe:
-    """With the packages of its keys `conda` and `maven` in folders of these names in its build context."""
-    made, wanted = recipe(folder, entry), packages(folder, entry)
-    for one in wanted.values():
-        one.install(steps)
-    if not wanted:
-        return made
-    files = made.files | {key: one.prefix for key, one in wanted.items()}
-    which = digest([made.key(), *(word for one in wanted.values() for word in (one.prefix.name, *one.builds()))])
-    return _WithPackages(**{**vars(made), "files": files}, note=Folders.of_user().cache / "keys" / which)
+def _recipe_with_packages(folder: Path, entry: dict[str, Any], steps: Steps) -> images.Recipe:
+    """Download the packages that an images.yaml entry needs, and return its build recipe.
+
+    The packages appear in the folders `conda` and `maven` of the build context.
+    """
+    image = recipe(folder, entry)
+    sources = packages(folder, entry)
+    for source in sources.values():
+        source.install(steps)
+    if not sources:
+        return image
+    files = image.files | {key: source.prefix for key, source in sources.items()}
+    versions = [image.key()]
+    for source in sources.values():
+        versions += [source.prefix.name, *source.builds()]
+    key_file = Folders.of_user().cache / "keys" / digest(versions)
+    return _RecipeWithPackages(**{**vars(image), "files": files}, key_file=key_file)
 
 
 def packages(folder: Path, entry: dict[str, Any]) -> dict[str, conda.Environment | maven.Jars]:
-    """What an entry takes from conda-forge (specs, or an optional program) and Maven Central, by its key."""
-    found: dict[str, conda.Environment | maven.Jars] = {}
+    """Return the packages that an images.yaml entry needs, under the keys "conda" and "maven".
+
+    The entry's `conda` is either a list of specs or the name of an optional program.
+    """
+    sources: dict[str, conda.Environment | maven.Jars] = {}
     cache = Folders.of_user().cache
-    if wanted := entry.get("conda"):
-        is_program = isinstance(wanted, str)
-        found["conda"] = environment_of(wanted) if is_program else conda.Environment(folder.name, wanted, cache)
-    if wanted := entry.get("maven"):
-        found["maven"] = maven.Jars(folder.name, wanted, cache)
-    return found
+    if specs := entry.get("conda"):
+        is_program = isinstance(specs, str)
+        sources["conda"] = environment_of(specs) if is_program else conda.Environment(folder.name, specs, cache)
+    if specs := entry.get("maven"):
+        sources["maven"] = maven.Jars(folder.name, specs, cache)
+    return sources
 
 
 def packages_of(setup: str) -> Path:
-    """The conda prefix or folder of jars of a set-up's image, fetched if need be, to run its server on the host."""
+    """Return the folder with a set-up's conda packages or jars, downloading them if necessary.
+
+    This is for running the set-up's server directly on the host.
+    """
     folder = examples_dir() / "setups" / setup
-    (one,) = (found for entry in entries(folder) for found in packages(folder, entry).values())
-    one.install(Steps())
-    return one.prefix
+    sources: list[conda.Environment | maven.Jars] = []
+    for entry in entries(folder):
+        sources.extend(packages(folder, entry).values())
+    (source,) = sources
+    source.install(Steps())
+    return source.prefix
 
 
 def environment_of(program: str) -> conda.Environment:
-    """Where an optional program from conda-forge lies, or will lie."""
+    """Return the conda environment of an optional program, whether or not it has been installed yet."""
     return conda.Environment(program, FETCHED[program], Folders.of_user().cache)
 
 
-def _can_be_built(one: images.Recipe) -> bool:
-    return one.program is None or programs.path_of(one.program, Folders.of_user()).exists()
+def _can_be_built(image: images.Recipe) -> bool:
+    """Return whether the image needs no Go program, or needs one that is already compiled."""
+    return image.program is None or programs.path_of(image.program, Folders.of_user()).exists()
 
 
 def archives(folder: Path, steps: Steps) -> list[ImageArchive]:
-    """Build the images that images.yaml of a system lists, unless archives of the same content are there."""
-    return [build() for build in _builders(folder, steps).values()]
+    """Return the image archives of the system in `folder`, building any that are not cached."""
+    return [build() for build in _archive_builders(folder, steps).values()]
 
 
 def common(name: str, steps: Steps) -> tuple[str, ImageArchive]:
-    """The first name of a common image, and its archive."""
-    one = recipe(COMMON, entries(COMMON)[name])
-    return one.names[0], _archive(f"common-{name}", [one], steps)
+    """Return the image name and archive of one of the examples' common images, building it unless it is cached."""
+    image = recipe(COMMON, entries(COMMON)[name])
+    return image.names[0], _build_archive(f"common-{name}", [image], steps)
 
 
 def with_observer(folders: Sequence[Path], steps: Steps) -> list[ImageArchive]:
-    """The archives of the suite's own pods and of these systems, each once; missing ones are built side by side."""
+    """Return the image archives of the observer and of the systems in these folders, without duplicates.
+
+    Missing archives are built in parallel.
+    """
     builders: dict[str, Callable[[], ImageArchive]] = {"observer": partial(observer, steps)}
     for folder in folders:
-        builders |= _builders(folder, steps)
-    with ThreadPoolExecutor(max_workers=_AT_ONCE) as pool:
+        builders |= _archive_builders(folder, steps)
+    with ThreadPoolExecutor(max_workers=_PARALLEL_BUILDS) as pool:
         return list(pool.map(lambda build: build(), builders.values()))
 
 
 def observer(steps: Steps) -> ImageArchive:
-    """Build the image of the suite's own pods, unless an archive of the same content is there."""
-    return _archive("observer", [recipe(OBSERVER, entry) for entry in entries(OBSERVER)], steps)
+    """Return the image archive for holdfast's own pods, building it unless it is cached."""
+    return _build_archive("observer", [recipe(OBSERVER, entry) for entry in entries(OBSERVER)], steps)

@@ -1,4 +1,4 @@
-"""`holdfast load`: a user's images for the embedded cluster, which reaches no registry."""
+"""`holdfast load`: imports a user's images into the embedded cluster, which cannot reach a registry."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from holdfast_lab.embedded.platform import EmbeddedProvider
 
 
 def load(file: Path, platform: EmbeddedProvider) -> None:
-    """Import the images of an archive into every node. Raises Refusal, or CommandFailed with containerd's words."""
-    _refuse_other_files(file)
+    """Import an archive's images into every node. Raises Refusal, or CommandFailed with containerd's error."""
+    _require_image_archive(file)
     host.require_root()
     if not platform.status().running:
-        remedy = "`holdfast up` starts it. k3d has `k3d image import`, kind has `kind load image-archive`."
+        remedy = "Start it with `holdfast up`. For k3d use `k3d image import`, and for kind `kind load image-archive`."
         raise Refusal("The embedded cluster is not running.", remedy, ExitCode.NO_PLATFORM)
     cluster = platform.cluster()
     with (
@@ -29,7 +29,8 @@ def load(file: Path, platform: EmbeddedProvider) -> None:
             cluster.import_file(node, Path(copy.name).name)
 
 
-def _refuse_other_files(file: Path) -> None:
+def _require_image_archive(file: Path) -> None:
+    """Raise Refusal unless the file is an uncompressed Docker or OCI image archive."""
     remedy = "Make one with `docker save -o FILE NAME:TAG` or `podman save -o FILE NAME:TAG`, and do not compress it."
     try:
         with tarfile.open(file, "r:") as archive:
@@ -39,4 +40,4 @@ def _refuse_other_files(file: Path) -> None:
     except tarfile.TarError:
         names = set()
     if not names & {Path("manifest.json"), Path("index.json")}:
-        raise Refusal(f"{file} is no image archive.", remedy, ExitCode.USAGE)
+        raise Refusal(f"{file} is not an uncompressed image archive.", remedy, ExitCode.USAGE)

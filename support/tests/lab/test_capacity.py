@@ -1,4 +1,4 @@
-"""One reference system is awake at a time where something is broken, loaded or grows."""
+"""Only the example system under test runs during fault, load and scaling scenarios."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def done(monkeypatch):
     done: list[str] = []
 
     def note(word: str, of: Iterable[ExampleSystem]) -> None:
-        done.extend(f"{word} {one.name}" for one in of)
+        done.extend(f"{word} {system.name}" for system in of)
 
     monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: note("sleep", of))
     monkeypatch.setattr(delivery, "wake", lambda of, *_: note("wake", of))
@@ -28,8 +28,8 @@ def done(monkeypatch):
     return done
 
 
-def test_a_system_that_was_asleep_stays_so(done, monkeypatch):
-    monkeypatch.setattr(delivery, "awake", lambda of, _: [one for one in of if one != SHOP])
+def test_a_system_that_was_already_scaled_to_zero_is_not_scaled_up(done, monkeypatch):
+    monkeypatch.setattr(delivery, "awake", lambda of, _: [system for system in of if system != SHOP])
     room = SystemScheduler(MagicMock(), everybody=[SHOP, ROOMS])
     room.make_for("elsewhere")
     room.give_back()
@@ -39,7 +39,7 @@ def test_a_system_that_was_asleep_stays_so(done, monkeypatch):
     assert ("wake hello-dd" in done, "wake jewelry-shop" in done) == (True, False)
 
 
-def test_a_system_that_was_interrupted_on_its_way_down_is_woken(done, monkeypatch):
+def test_a_system_is_scaled_up_again_after_an_interrupted_scale_down(done, monkeypatch):
     monkeypatch.setattr(delivery, "put_to_sleep", MagicMock(side_effect=KeyboardInterrupt))
     room = SystemScheduler(MagicMock(), everybody=[SHOP])
     with pytest.raises(KeyboardInterrupt):
@@ -48,7 +48,7 @@ def test_a_system_that_was_interrupted_on_its_way_down_is_woken(done, monkeypatc
     assert done == ["wake jewelry-shop"]
 
 
-def test_systems_take_turns_and_all_are_awake_at_the_end(done):
+def test_systems_take_turns_and_all_are_running_at_the_end(done):
     room = SystemScheduler(MagicMock(), everybody=[SHOP, ROOMS])
     room.give_back()
     assert done == [], "who has never been put to sleep is not looked at"

@@ -1,4 +1,4 @@
-"""Deliveries and sabotages: what is asked of kubectl, in which order, and when a system is delivered anew."""
+"""Deployments and sabotages: which kubectl commands run, in which order, and when a system is recreated."""
 
 from __future__ import annotations
 
@@ -44,17 +44,17 @@ def _workload(**status: int) -> dict[str, Any]:
         (_workload(readyReplicas=2), "has 2 of 3 replicas ready"),
         (_workload(updatedReplicas=1), "has 3 of 3 replicas ready"),
         (_workload(replicas=4), "has 3 of 3 replicas ready"),
-        (_workload(observedGeneration=1), "has not been looked at yet"),
+        (_workload(observedGeneration=1), "has not been reconciled by its controller yet"),
         ({"kind": "Job", "metadata": {}, "status": {}}, "has not finished"),
         ({"kind": "Job", "metadata": {}, "status": {"succeeded": 1}}, ""),
     ],
     ids=["whole", "one lacks", "old revision", "one too many", "not looked at", "job runs", "job done"],
 )
-def test_what_a_workload_lacks_is_said(item: dict[str, Any], complaint: str) -> None:
+def test_the_reason_why_a_workload_is_not_ready_is_reported(item: dict[str, Any], complaint: str) -> None:
     assert lack_of(item) == complaint
 
 
-def test_an_instance_of_before_a_power_cut_is_not_taken_for_a_running_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_pod_status_from_before_a_power_cut_does_not_count_as_ready(monkeypatch: pytest.MonkeyPatch) -> None:
     started = "2026-01-02T10:00:00Z"
     pod = {
         "kind": "Pod",
@@ -76,41 +76,41 @@ def test_an_instance_of_before_a_power_cut_is_not_taken_for_a_running_one(monkey
         platform.nodes.return_value = [NodeState("holdfast-2", powered=True, detail="", since=since)]
         system = ExampleSystem("jewelry-shop")
         monkeypatch.setitem(system.delivery, "wait_for", ["Deployment/django"])
-        return delivery._Delivery(system, platform).not_ready()
+        return delivery._Deployer(system, platform).not_ready()
 
     assert lacking(since=start - 5) == []  # seconds
-    assert lacking(since=start + 5) == ["django-1 is not back since its node was powered on"]
+    assert lacking(since=start + 5) == ["django-1 has not become ready since its node was powered on"]
     assert lacking(since=0.0) == []
 
 
 @pytest.mark.parametrize(
     ("complaints", "powered_s_ago", "by_itself"),
     [
-        (["django-1 is not back since its node was powered on"], 5.0, True),
+        (["django-1 has not become ready since its node was powered on"], 5.0, True),
         (["django has 1 of 3 replicas ready"], 5.0, True),
         (["django has 1 of 3 replicas ready"], 3600.0, False),  # nothing has happened for an hour: mend it
         (["django is missing"], 5.0, False),  # nobody brings back what was removed
-        (["django-1 is not back since its node was powered on", "nginx is missing"], 5.0, False),
+        (["django-1 has not become ready since its node was powered on", "nginx is missing"], 5.0, False),
         ([], 5.0, False),
     ],
 )
-def test_what_comes_back_by_itself_is_waited_for_and_not_delivered_anew(
+def test_a_system_that_is_restarting_is_awaited_and_not_redeployed(
     complaints: list[str], powered_s_ago: float, by_itself: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     platform = MagicMock()
     since = time.time() - powered_s_ago
     platform.nodes.return_value = [NodeState("holdfast-2", powered=True, detail="", since=since)]
-    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: complaints)
-    assert delivery._Delivery(SHOP, platform).comes_back_by_itself() is by_itself
+    monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: complaints)
+    assert delivery._Deployer(SHOP, platform).comes_back_by_itself() is by_itself
 
 
-def test_where_nobody_knows_when_the_machines_got_their_power_nothing_is_waited_for(
+def test_no_restart_is_awaited_if_the_power_on_times_are_unknown(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     platform = MagicMock()
     platform.nodes.return_value = [NodeState("moon", powered=True, detail="")]
-    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: ["django has 1 of 3 replicas ready"])
-    assert not delivery._Delivery(SHOP, platform).comes_back_by_itself()
+    monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: ["django has 1 of 3 replicas ready"])
+    assert not delivery._Deployer(SHOP, platform).comes_back_by_itself()
 
 
 class FakeKubectl:
@@ -135,7 +135,7 @@ class FakeKubectl:
         if "get deployments,statefulsets" in words:
             return json.dumps({"items": self.workloads})
         if "get pods" in words:
-            return json.dumps({"items": [{"metadata": {"name": f"{one}-1", "labels": {"app": one}}} for one in PODS]})
+            return json.dumps({"items": [{"metadata": {"name": f"{app}-1", "labels": {"app": app}}} for app in PODS]})
         settings = {"data": {"bootstrap.yml": "bootstrap: {dcs: {ttl: 20}}"}}
         return json.dumps(settings) if "get configmap " in words else '{"items": []}'
 
@@ -148,47 +148,47 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> FakeKubectl:
     return fake
 
 
-def _delivery() -> delivery._Delivery:
-    return delivery._Delivery(SHOP, EmbeddedProvider())
+def _deployer() -> delivery._Deployer:
+    return delivery._Deployer(SHOP, EmbeddedProvider())
 
 
-def test_an_interrupted_proof_is_a_reason_to_start_anew(asked: FakeKubectl) -> None:
+def test_a_system_is_recreated_after_an_interrupted_proof(asked: FakeKubectl) -> None:
     asked.annotations = {delivery.MARK: "JS-S-28"}
-    assert "JS-S-28" in _delivery()._reason_to_start_anew()
+    assert "JS-S-28" in _deployer()._reason_to_recreate()
 
 
-def test_images_of_another_build_are_a_reason_to_start_anew(asked: FakeKubectl) -> None:
+def test_a_system_with_images_from_another_build_is_recreated(asked: FakeKubectl) -> None:
     asked.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-1"}
-    assert _delivery()._reason_to_start_anew() == "runs images of another build"
+    assert _deployer()._reason_to_recreate() == "is running images from a different build"
 
 
-def test_a_system_of_this_build_is_mended_in_place(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_system_from_this_build_is_repaired_in_place(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     asked.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-2"}
-    assert _delivery()._reason_to_start_anew() == "lacks a certificate that is valid for long enough"
+    assert _deployer()._reason_to_recreate() == "has a missing or expiring certificate"
     made = secret_values.missing(SHOP.secrets, {}, SHOP.namespace)
-    monkeypatch.setattr(delivery._Delivery, "_present_secrets", lambda _: made)
-    assert _delivery()._reason_to_start_anew() == ""
+    monkeypatch.setattr(delivery._Deployer, "_read_secrets", lambda _: made)
+    assert _deployer()._reason_to_recreate() == ""
 
 
-def test_the_namespace_for_restored_copies_goes_with_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_restore_namespace_is_removed_with_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
     own = {"name": "jewelry-shop", "labels": {LABEL: "jewelry-shop"}}
     made = manifests._restore_namespace(SHOP)["metadata"]
     assert (made["name"], made["labels"]["holdfast.dev/restores"]) == ("jewelry-shop-restore", "jewelry-shop")
     theirs = {"name": "team-restore", "labels": {"holdfast.dev/restores": "jewelry-shop"}}
     run = MagicMock(return_value='{"items": []}')
     monkeypatch.setattr(kubectl, "run", run)
-    monkeypatch.setattr(delivery._Delivery, "_all_namespaces", lambda _: [own, made, theirs])
-    _delivery().remove()
+    monkeypatch.setattr(delivery._Deployer, "_all_namespaces", lambda _: [own, made, theirs])
+    _deployer().remove()
     assert run.call_args.args[1][:5] == ("delete", "namespace", own["name"], made["name"], "--ignore-not-found")
     ownership.refuse_foreign_namespace([own, made, theirs], SHOP)
     with pytest.raises(Refusal, match="needs the namespace jewelry-shop-restore"):
         ownership.refuse_foreign_namespace([own, theirs | {"name": made["name"]}], SHOP)
 
 
-def test_a_failing_kubectl_is_a_refusal_with_its_words(asked: FakeKubectl) -> None:
+def test_a_kubectl_failure_raises_a_refusal_with_its_output(asked: FakeKubectl) -> None:
     asked.failing = "delete namespace"
     with pytest.raises(Refusal, match="it does not want to"):
-        _delivery().remove()
+        _deployer().remove()
 
 
 def _broken(kind: str, *steps: dict[str, Any]) -> sabotage.Sabotage:
@@ -201,7 +201,7 @@ def saboteur(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> sabotage.Sa
     return sabotage.Saboteur(SHOP, EmbeddedProvider(), Steps())
 
 
-def test_several_variants_are_delivered_and_applied_as_one(
+def test_several_variants_are_deployed_and_applied_together(
     asked: FakeKubectl, saboteur: sabotage.Saboteur, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     delivered: list[tuple[ExampleSystem, str]] = []
@@ -218,7 +218,7 @@ def test_several_variants_are_delivered_and_applied_as_one(
     assert any("delete namespace jewelry-shop" in words for words in asked.asked)
 
 
-def test_a_script_is_read_by_a_command_in_an_instance_and_ends_in_time(
+def test_a_script_is_piped_to_a_command_in_a_pod_with_a_timeout(
     asked: FakeKubectl, saboteur: sabotage.Saboteur
 ) -> None:
     saboteur.apply(sabotage.catalogue(SHOP)["JS-H-02"])
@@ -227,7 +227,9 @@ def test_a_script_is_read_by_a_command_in_an_instance_and_ends_in_time(
     assert "SENTINEL" in asked.stdin
 
 
-def test_the_mark_is_set_before_anything_is_broken(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_the_namespace_is_annotated_before_a_sabotage_is_applied(
+    asked: FakeKubectl, saboteur: sabotage.Saboteur
+) -> None:
     saboteur.apply(_broken("switch", {"switch": "keep_stock"}))
     assert "annotate" in asked.asked[0]
     assert "JS-S-99" in asked.asked[0]
@@ -241,7 +243,7 @@ def test_a_switch_is_turned_off_again(asked: FakeKubectl, saboteur: sabotage.Sab
     assert not any("delete namespace" in words for words in asked.asked)
 
 
-def test_a_setting_gets_the_value_that_it_had(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_reverting_restores_a_setting(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     changed = _broken("live", {"settings": {"UNKNOWN_BEFORE": "1"}})
     saboteur.apply(changed)
     saboteur.remove(changed)
@@ -250,15 +252,18 @@ def test_a_setting_gets_the_value_that_it_had(asked: FakeKubectl, saboteur: sabo
     assert not any("delete namespace" in words for words in asked.asked)
 
 
-def test_a_database_setting_gets_the_value_that_was_delivered(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
-    assert saboteur._first_values({"database_config": {"ttl": 80, "pause": True}}) == {"ttl": 20, "pause": None}
+def test_reverting_restores_the_deployed_database_settings(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    assert saboteur._original_database_config({"database_config": {"ttl": 80, "pause": True}}) == {
+        "ttl": 20,
+        "pause": None,
+    }
     deep = {"postgresql": {"parameters": {"synchronous_commit": "local"}}}
-    assert saboteur._first_values({"database_config": deep}) == {
+    assert saboteur._original_database_config({"database_config": deep}) == {
         "postgresql": {"parameters": {"synchronous_commit": None}}
     }
 
 
-def test_what_was_created_is_deleted(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_reverting_deletes_created_objects(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     changed = _broken("live", {"create": {"kind": "PodDisruptionBudget", "metadata": {"name": "strict"}}})
     saboteur.apply(changed)
     assert asked.asked[-1].endswith("--namespace jewelry-shop create -f -")
@@ -269,51 +274,53 @@ def test_what_was_created_is_deleted(asked: FakeKubectl, saboteur: sabotage.Sabo
     assert [words.partition("delete ")[2] for words in asked.asked if "delete " in words] == ["--ignore-not-found -f -"]
 
 
-def test_what_was_patched_is_removed(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_reverting_a_patch_removes_the_system(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     saboteur.remove(_broken("live", {"patch": {"kind": "service", "name": "redis", "body": {}}}))
     assert "delete namespace" in asked.asked[-1]
 
 
-@pytest.mark.parametrize("system", every(), ids=lambda one: one.name)
-def test_every_sabotage_can_be_done_and_breaks_promises_that_there_are(system: ExampleSystem, tmp_path: Path) -> None:
+@pytest.mark.parametrize("system", every(), ids=lambda system: system.name)
+def test_every_sabotage_is_valid_and_names_existing_promises(system: ExampleSystem, tmp_path: Path) -> None:
     for entry in sabotage.catalogue(system).values():
         assert entry.steps or entry.restart or entry.overlays or entry.profile, entry.id
-        assert all((system.folder / "sabotages" / one).is_dir() for one in entry.overlays), entry.id
+        assert all((system.folder / "sabotages" / overlay).is_dir() for overlay in entry.overlays), entry.id
         harmless = "-H-" in entry.id
         assert bool(entry.must_fail) is bool(entry.named_cause) is not harmless, entry.id
         usual = system.as_variant(*entry.overlays).profile(tmp_path)
         promised = load_profile(str(project_dir() / entry.profile) if entry.profile else usual).promises
-        assert {promises()[one].system for one in entry.must_fail} <= {*promised, "suite"}, entry.id
+        assert {promises()[promise_id].system for promise_id in entry.must_fail} <= {*promised, "suite"}, entry.id
 
 
 def _harmless() -> list[tuple[ExampleSystem, sabotage.Sabotage]]:
-    found = [(system, one) for system in named(ALL) for one in sabotage.catalogue(system).values()]
-    return [(system, one) for system, one in found if not one.must_fail]
+    found = [(system, variant) for system in named(ALL) for variant in sabotage.catalogue(system).values()]
+    return [(system, variant) for system, variant in found if not variant.must_fail]
 
 
-def _patches(one: sabotage.Sabotage) -> list[dict[str, Any]]:
-    return [step["patch"] for step in one.steps if "patch" in step]
+def _patches(variant: sabotage.Sabotage) -> list[dict[str, Any]]:
+    return [step["patch"] for step in variant.steps if "patch" in step]
 
 
-def test_after_a_harmless_change_of_settings_everybody_works_with_them() -> None:
-    for system, one in _harmless():
+def test_a_harmless_settings_change_restarts_every_workload_that_reads_them() -> None:
+    for system, variant in _harmless():
         switches = system.delivery["switches"]
-        if any((patch["kind"], patch["name"]) == ("configmap", switches["configmap"]) for patch in _patches(one)):
-            assert set(one.restart) == set(switches["read_by"]), f"{one.id}: others would work with old settings"
+        if any((patch["kind"], patch["name"]) == ("configmap", switches["configmap"]) for patch in _patches(variant)):
+            assert set(variant.restart) == set(switches["read_by"]), (
+                f"{variant.id}: others would work with old settings"
+            )
 
 
-def test_a_harmless_number_of_instances_is_one_that_the_profile_allows() -> None:
-    for system, one in _harmless():
-        profile = load_profile(str(project_dir() / one.profile) if one.profile else system.name)
-        for patch in _patches(one):
+def test_a_harmless_replica_count_is_allowed_by_the_profile() -> None:
+    for system, variant in _harmless():
+        profile = load_profile(str(project_dir() / variant.profile) if variant.profile else system.name)
+        for patch in _patches(variant):
             if patch.get("type") != "json" and "replicas" in patch["body"].get("spec", {}):
                 parts, number = profile.entries.values(), patch["body"]["spec"]["replicas"]
                 (part,) = [part for part in parts if patch["name"] in (part.deployment, part.statefulset)]
                 allowed = isinstance(part.replicas, AtLeast) or part.replicas == number
-                assert allowed, f"{one.id}: {part.name} must have {part.replicas}"
+                assert allowed, f"{variant.id}: {part.name} must have {part.replicas}"
 
 
-def test_a_size_outside_of_the_system_is_written_down_before_it_is_changed(
+def test_a_replica_count_outside_the_system_is_recorded_before_scaling(
     asked: FakeKubectl, saboteur: sabotage.Saboteur
 ) -> None:
     broken = _broken("live", {"scale": {"namespace": "kube-system", "name": "metrics-server", "size": 0}})
@@ -326,7 +333,7 @@ def test_a_size_outside_of_the_system_is_written_down_before_it_is_changed(
     assert not any("delete namespace" in words for words in asked.asked)
 
 
-def test_sizes_that_a_sabotage_has_changed_are_given_back(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_replica_counts_changed_by_a_sabotage_are_restored(monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[str] = []
     item = {"metadata": {"name": "m", "namespace": "kube-system", "annotations": {delivery.SIZE_BEFORE: "2"}}}
     other = {"metadata": {"name": "n", "namespace": "kube-system"}}
@@ -341,10 +348,10 @@ def test_sizes_that_a_sabotage_has_changed_are_given_back(monkeypatch: pytest.Mo
     assert not any("deployment/n" in words for words in asked)
 
 
-def test_the_namespace_says_which_system_lives_there(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_namespace_is_labelled_with_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
     rendered = "{kind: Namespace, metadata: {name: two-rooms}}\n---\n{kind: Service, metadata: {name: hall}}"
     monkeypatch.setattr(kubectl, "run", lambda *_, **__: rendered)
-    namespace, service = delivery._Delivery(ROOMS, EmbeddedProvider()).rendered()
+    namespace, service = delivery._Deployer(ROOMS, EmbeddedProvider()).rendered()
     assert namespace["metadata"]["labels"] == {LABEL: "two-rooms"}
     assert "labels" not in service["metadata"]
 
@@ -356,13 +363,13 @@ def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(asked: FakeKub
     assert (variant.called("Deployment/hall"), variant.called("settings")) == ("Deployment/b-hall", "b-settings")
     asked.namespace = {"name": "two-rooms-b", "labels": {LABEL: "two-rooms"}}
     asked.annotations = {delivery.MARK: "TR-H-01"}
-    one = delivery._Delivery(ROOMS, EmbeddedProvider())
-    assert "TR-H-01" in one._reason_to_start_anew()
-    one.remove()
+    deployer = delivery._Deployer(ROOMS, EmbeddedProvider())
+    assert "TR-H-01" in deployer._reason_to_recreate()
+    deployer.remove()
     assert "delete namespace two-rooms-b" in asked.asked[-1]
 
 
-def test_switches_go_where_the_system_says(asked: FakeKubectl) -> None:
+def test_switches_are_written_to_the_configured_configmap(asked: FakeKubectl) -> None:
     sabotage.Saboteur(ROOMS, EmbeddedProvider(), Steps()).apply(_broken("switch", {"switch": "dark"}))
     assert any("patch configmap settings" in words and '{"SABOTAGE": "dark"}' in words for words in asked.asked)
     assert [words for words in asked.asked if "rollout restart" in words] == [

@@ -1,4 +1,4 @@
-"""Clusters of Docker containers: what docker, k3d and kind are told. The commands themselves need Docker."""
+"""The commands sent to docker, k3d and kind. They are not executed, because that needs Docker."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def shell(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Shell:
     monkeypatch.setattr("shutil.which", lambda tool: f"/bin/{tool}")
     monkeypatch.setattr(platform_images, "prepare", lambda tried, *_: tried[0])
     monkeypatch.setattr(platform_images, "own_archives", lambda *_: [ImageArchive(tmp_path / "platform-1.tar", "1")])
-    monkeypatch.setattr(DockerProvider, "_add_ons", lambda *_: None)
+    monkeypatch.setattr(DockerProvider, "_install_add_ons", lambda *_: None)
     return made
 
 
@@ -83,7 +83,7 @@ def test_a_cluster_is_made_once_and_images_are_loaded_once(shell: Shell, maker: 
     assert not [command for command in shell.asked if "create" in command or LOADED[maker.name] in command]
 
 
-def test_the_control_plane_of_kind_is_one_of_the_machines() -> None:
+def test_the_kind_control_plane_also_runs_workloads() -> None:
     first, *others = yaml.safe_load(KIND.create(3)[1])["nodes"]
     assert (first["role"], others) == ("control-plane", [{"role": "worker"}] * 2)
     (patch,) = first["kubeadmConfigPatches"]
@@ -91,7 +91,7 @@ def test_the_control_plane_of_kind_is_one_of_the_machines() -> None:
     assert "taints" not in KIND.create(1)[1], "there kind removes the taint itself"
 
 
-def test_kind_notices_and_empties_a_lost_node_as_soon_as_the_embedded_cluster() -> None:
+def test_kind_evicts_pods_from_a_lost_node_as_quickly_as_the_embedded_cluster() -> None:
     cluster, kubelet = map(yaml.safe_load, yaml.safe_load(KIND.create(3)[1])["kubeadmConfigPatches"])
     assert cluster["controllerManager"]["extraArgs"] == {"node-monitor-grace-period": "16s"}
     assert cluster["apiServer"]["extraArgs"]["default-unreachable-toleration-seconds"] == "30"
@@ -110,25 +110,25 @@ def test_without_root_no_cluster_is_made(shell: Shell, maker: ClusterTool, monke
 
 
 @both
-def test_power_is_cut_by_kill_and_waited_for(shell: Shell, maker: ClusterTool) -> None:
+def test_powering_off_kills_the_container_and_waits_for_it(shell: Shell, maker: ClusterTool) -> None:
     DockerEngine(maker).kill(["holdfast-worker"])
     assert shell.asked == ["docker kill holdfast-worker", "docker wait holdfast-worker"]
 
 
-def test_a_machine_is_cut_off_by_programs_of_the_host(shell: Shell) -> None:
+def test_a_node_is_disconnected_using_the_hosts_programs(shell: Shell) -> None:
     DockerEngine(K3D).execute("k3d-holdfast-agent-0", "nft list tables")
     assert shell.asked[-1] == "nsenter --target 42 --net sh -c nft list tables"
 
 
 @both
-def test_it_is_known_since_when_each_machine_has_its_power(shell: Shell, maker: ClusterTool) -> None:
+def test_each_node_reports_its_start_time(shell: Shell, maker: ClusterTool) -> None:
     nodes = DockerProvider(maker).status().nodes
     assert [node.name for node in nodes] == MACHINES[maker.label]
     assert nodes[1].since - nodes[0].since == pytest.approx(5 - 0.123456)  # seconds
 
 
 @both
-def test_an_unknown_machine_is_refused(shell: Shell, maker: ClusterTool) -> None:
+def test_an_unknown_node_is_rejected(shell: Shell, maker: ClusterTool) -> None:
     with pytest.raises(Refusal, match=MACHINES[maker.label][1]):
         DockerProvider(maker).node_faults.is_powered("moon")
 
@@ -150,7 +150,7 @@ def test_without_docker_the_remedy_is_named(monkeypatch: pytest.MonkeyPatch, mak
         ({"k3d", "kind"}, "embedded"),
     ],
 )
-def test_the_platform_is_one_that_the_machine_is_equipped_for(
+def test_the_default_platform_is_one_that_the_host_can_run(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, installed: set[str], chosen: str
 ) -> None:
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path))

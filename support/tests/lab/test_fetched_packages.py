@@ -1,4 +1,4 @@
-"""An image may hold packages of conda-forge or Maven Central, which are fetched only for who names it."""
+"""An image may include packages from conda-forge or Maven Central, which are downloaded only when it is needed."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def _maven_that(script: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> N
 
 
 @pytest.mark.parametrize(("setup", "client"), [("rabbitmq", "micromamba"), ("kafka", "apt-get install maven")])
-def test_without_its_client_the_remedy_is_to_install_one(setup, client, tmp_path, monkeypatch):
+def test_a_missing_package_client_suggests_installing_it(setup, client, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(Refusal, match=f"{setup} cannot be fetched .* not on the PATH") as refused:
         system_images.archives(SETUPS / setup, Steps())
@@ -50,7 +50,7 @@ def test_the_image_and_the_host_get_the_same_jars_by_one_download(tmp_path, monk
 
 
 @pytest.mark.process
-def test_the_packages_are_read_again_only_when_they_are_others(tmp_path, monkeypatch):
+def test_packages_are_hashed_again_only_when_they_change(tmp_path, monkeypatch):
     _maven_that(COPIES, tmp_path, monkeypatch)
     monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
     first, jars = system_images.archives(SETUPS / "kafka", Steps()), system_images.packages_of("kafka")
@@ -69,7 +69,7 @@ def test_a_failed_download_names_its_cause_and_is_tried_again(tmp_path, monkeypa
     assert (system_images.packages_of("kafka") / "a.jar").exists()
 
 
-def test_the_check_of_pins_knows_them_all_and_listing_fetches_nothing(tmp_path):
+def test_the_pin_check_lists_all_packages_without_downloading_them(tmp_path):
     assert {"single", "seaweedfs", "rabbitmq"} <= set(pins.of_images("conda"))
     assert set(pins.of_images("maven")) == {"kafka"}
     assert not (tmp_path / "cache").exists()

@@ -1,4 +1,4 @@
-"""Who founds the set-up's Galera cluster: a wrong founder would throw confirmed writes away."""
+"""Which member bootstraps the Galera cluster. Choosing the wrong one would discard acknowledged writes."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def _turn(me: str, seqno: int, others: dict[str, State]) -> tuple[list[str] | No
 @pytest.mark.parametrize(
     ("positions", "founder"), [((4, 6, 5), "b"), ((4, 6, 6), "b"), ((-1, -1, -1), "a"), ((-1, -1, 0), "c")]
 )
-def test_only_the_most_advanced_member_founds_it(positions: tuple[int, ...], founder: str) -> None:
+def test_only_the_most_advanced_member_bootstraps(positions: tuple[int, ...], founder: str) -> None:
     members: dict[str, State] = dict(zip("abc", positions, strict=True))
     others = {me: {name: state for name, state in members.items() if name != me} for me in members}
     assert [me for me, seqno in zip("abc", positions, strict=True) if _turn(me, seqno, others[me])[0] == []] == [
@@ -57,5 +57,7 @@ def test_only_the_most_advanced_member_founds_it(positions: tuple[int, ...], fou
         pytest.param("non-Primary", "", None, set(), id="but not while another one is silent"),
     ],
 )
-def test_while_not_all_have_told_their_position(b: State, c: State, joins: list[str] | None, stopped: set[str]) -> None:
+def test_no_member_bootstraps_until_all_have_reported_their_position(
+    b: State, c: State, joins: list[str] | None, stopped: set[str]
+) -> None:
     assert _turn("a", 9, {"b": b, "c": c}) == (joins, stopped)

@@ -1,4 +1,4 @@
-"""An image gets exactly the Python packages of its list, so the list must have everything that they need themselves."""
+"""Images install Python packages without dependency resolution, so each list must include all dependencies."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ PYTHON = "3.11.2"  # Debian 12's: some packages need more on it than on a later 
 
 def _recipes() -> list[images.Recipe]:
     entries = [(folder, system_images.entries(folder)) for folder in FOLDERS]
-    listed = [(folder, one) for folder, all_ in entries for one in (all_.values() if isinstance(all_, dict) else all_)]
+    listed = []
+    for folder, contents in entries:
+        image_entries = contents.values() if isinstance(contents, dict) else contents
+        listed += [(folder, entry) for entry in image_entries]
     recipes = [system_images.recipe(folder, entry) for folder, entry in listed if "common" not in entry]
     return [recipe for recipe in recipes if recipe.requirements]
 
@@ -29,8 +32,8 @@ def _named(text: str) -> set[str]:
 
 @pytest.mark.wheel
 @pytest.mark.parametrize("recipe", _recipes(), ids=lambda recipe: recipe.names[0])
-def test_the_list_of_an_image_is_complete(recipe: images.Recipe, tmp_path: Path) -> None:
-    texts = [one.requirements.read_text() for one in (recipe, recipe.base) if one and one.requirements]
+def test_image_requirements_include_all_dependencies(recipe: images.Recipe, tmp_path: Path) -> None:
+    texts = [image.requirements.read_text() for image in (recipe, recipe.base) if image and image.requirements]
     (tmp_path / "all.txt").write_text("\n".join(texts))
     uv = toolchain.uv()
     assert uv

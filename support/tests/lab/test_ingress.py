@@ -1,4 +1,4 @@
-"""Where Contour is, and how Envoy finds it: beside the control plane on the embedded platform, as shipped elsewhere."""
+"""Contour is pinned to the control plane on the embedded platform, and keeps its upstream placement elsewhere."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def made(stock: dict[str, Any]) -> dict[str, Any]:
     return ingress.adapted(copy.deepcopy(stock))
 
 
-def test_contour_is_beside_the_control_plane_and_envoy_finds_it_by_the_machines_address() -> None:
+def test_contour_runs_on_the_control_plane_and_envoy_uses_that_nodes_address() -> None:
     contour = ingress.beside("10.0.0.1", made(CONTOUR))["spec"]
     assert contour["replicas"] == 1
     assert contour["strategy"] == {"type": "Recreate"}, "a second one on the machine would find its ports taken"
@@ -46,12 +46,12 @@ def test_contour_is_beside_the_control_plane_and_envoy_finds_it_by_the_machines_
     assert "hostNetwork" not in envoy
 
 
-def test_elsewhere_both_stay_where_they_are_shipped_to() -> None:
+def test_other_platforms_keep_the_upstream_placement() -> None:
     contour, envoy = made(CONTOUR)["spec"], made(ENVOY)["spec"]["template"]["spec"]
     assert contour["replicas"] == 2
     assert "hostNetwork" not in contour["template"]["spec"]
     assert envoy["initContainers"][0]["args"][1] == "--xds-address=contour"
-    images = [one["image"] for one in (*envoy["initContainers"], *envoy["containers"])]
+    images = [container["image"] for container in (*envoy["initContainers"], *envoy["containers"])]
     assert images == ["localhost/holdfast/contour:1", "localhost/holdfast/envoy:1"]
 
 

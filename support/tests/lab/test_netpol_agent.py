@@ -1,4 +1,4 @@
-"""What the agent of the network policies reads, when it puts its rules in place, and whom it keeps out in doubt."""
+"""What the NetworkPolicy agent reads, when it applies its rules, and which pods it blocks when unsure."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ HTTP = Port("http", "TCP", 8080)
 
 
 @pytest.mark.parametrize("change", [{"hostNetwork": True}, {"phase": "Succeeded"}, {"phase": "Failed"}])
-def test_pods_that_policies_do_not_concern(change: Any) -> None:
+def test_pods_that_policies_do_not_apply_to_are_ignored(change: Any) -> None:
     assert read_pod(body()) is not None
     assert read_pod(body(**change)) is None
 
@@ -35,13 +35,13 @@ def body(phase: str = "Running", uid: str = "u", labels: Any = None, **spec: Any
     }
 
 
-def test_a_pod_is_read_with_its_address_of_version_4_and_its_named_ports() -> None:
+def test_a_pod_is_parsed_with_its_ipv4_address_and_named_ports() -> None:
     read = read_pod(body())
     assert read
     assert (read.address, read.ports) == ("10.1.0.2", (HTTP,))
 
 
-def test_a_static_pod_has_the_uid_that_its_machine_knows() -> None:
+def test_a_static_pod_uses_the_kubelets_uid() -> None:
     static = body()
     static["metadata"]["annotations"] = {"kubernetes.io/config.hash": "local"}
     read = read_pod(static)
@@ -54,7 +54,7 @@ def note(folder: Path, name: str, uid: str, address: str, interface: str = "eth0
     (folder / name).write_text(json.dumps(content))
 
 
-def test_the_machine_tells_which_pod_has_which_address(tmp_path: Path) -> None:
+def test_pod_addresses_are_read_from_the_cni_results(tmp_path: Path) -> None:
     addresses = PodAddresses(tmp_path)
     note(tmp_path, "one", "u1", "10.1.0.2/24")
     note(tmp_path, "loop", "u1", "127.0.0.1/8", interface="lo")
@@ -78,7 +78,7 @@ def test_an_unchanged_folder_is_not_read_again_and_a_changed_one_is(tmp_path: Pa
     assert addresses.read() == {"10.1.0.2": "u1", "10.1.0.3": "u2"}
 
 
-def test_a_note_that_was_being_written_is_read_when_it_is_whole_although_the_folder_has_not_changed(
+def test_an_incomplete_cni_result_is_reread_even_if_the_folder_is_unchanged(
     tmp_path: Path,
 ) -> None:
     addresses = PodAddresses(tmp_path)
@@ -111,9 +111,12 @@ class FakeApi:
         return io.BytesIO(self.answers.pop(0))
 
 
-def test_a_list_is_followed_from_its_version_until_that_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
-    def event(kind: str, version: str, one: Any) -> Any:
-        return {"type": kind, "object": one | {"metadata": one.get("metadata", {}) | {"resourceVersion": version}}}
+def test_a_watch_resumes_from_the_last_version_until_it_expires(monkeypatch: pytest.MonkeyPatch) -> None:
+    def event(kind: str, version: str, resource: Any) -> Any:
+        return {
+            "type": kind,
+            "object": resource | {"metadata": resource.get("metadata", {}) | {"resourceVersion": version}},
+        }
 
     api_server = FakeApi(
         [{"metadata": {"resourceVersion": "5"}, "items": [body(uid="u"), body(uid="v")]}],
@@ -156,66 +159,66 @@ def told(state: State, *pods: Any, policies: Any = ()) -> None:
         state.follow(kind, following=True)
 
 
-def test_nothing_is_touched_until_the_api_has_told_everything(agent: Any) -> None:
-    one, state, nft, _ = agent
+def test_no_rules_are_applied_until_every_kind_has_been_listed(agent: Any) -> None:
+    policy_agent, state, nft, _ = agent
     state.replace("pods", [body()])
-    one.step(0.0)
+    policy_agent.step(0.0)
     assert nft.put_in == []
     told(state, body())
-    one.step(0.0)
+    policy_agent.step(0.0)
     assert len(nft.put_in) == 1
 
 
-def test_only_changes_that_matter_are_put_in_place(agent: Any) -> None:
-    one, state, nft, folder = agent
+def test_only_relevant_changes_are_applied(agent: Any) -> None:
+    policy_agent, state, nft, folder = agent
     note(folder, "x", "u", "10.1.0.2/24")
     told(state, body())
-    one.step(0.0)
-    state.put("pods", body(), gone=False)
-    state.put("pods", body(uid="far", nodeName="n2"), gone=False)
-    one.step(1.0)
+    policy_agent.step(0.0)
+    state.put("pods", body(), deleted=False)
+    state.put("pods", body(uid="far", nodeName="n2"), deleted=False)
+    policy_agent.step(1.0)
     assert len(nft.put_in) == 1
     policy = {"metadata": {"namespace": "a", "name": "p"}, "spec": {"podSelector": {"matchLabels": {"app": "y"}}}}
-    state.put("policies", policy, gone=False)
-    state.put("pods", body(labels={"app": "y"}), gone=False)
-    one.step(1.1)
+    state.put("policies", policy, deleted=False)
+    state.put("pods", body(labels={"app": "y"}), deleted=False)
+    policy_agent.step(1.1)
     assert nft.put_in[-1].receiving["10.1.0.2"].startswith("jump")
-    state.put("policies", policy, gone=True)
-    one.step(1.2)
+    state.put("policies", policy, deleted=True)
+    policy_agent.step(1.2)
     assert nft.put_in[-1].receiving["10.1.0.2"] == "accept"
 
 
-def test_a_lost_table_is_made_again(agent: Any) -> None:
-    one, state, nft, _ = agent
+def test_a_deleted_table_is_recreated(agent: Any) -> None:
+    policy_agent, state, nft, _ = agent
     told(state, body())
-    one.step(0.0)
-    one.step(10.0)
+    policy_agent.step(0.0)
+    policy_agent.step(10.0)
     nft.there = []
-    state.put("pods", body(uid="far", nodeName="n2"), gone=False)
-    one.step(14.0)
+    state.put("pods", body(uid="far", nodeName="n2"), deleted=False)
+    policy_agent.step(14.0)
     assert len(nft.put_in) == 1  # not looked at yet
-    one.step(16.0)
+    policy_agent.step(16.0)
     assert len(nft.put_in) == 2
 
 
-def test_a_new_pod_stays_outside_while_a_policy_may_be_unknown(agent: Any) -> None:
-    one, state, nft, folder = agent
+def test_a_new_pod_stays_blocked_while_a_watch_is_down(agent: Any) -> None:
+    policy_agent, state, nft, folder = agent
     note(folder, "x", "u", "10.1.0.2/24")
     told(state, body())
-    one.step(0.0)
+    policy_agent.step(0.0)
     state.follow("policies", following=False)
     note(folder, "y", "v", "10.1.0.3/24")
     new = body(uid="v") | {"status": {"phase": "Pending"}}
-    state.put("pods", new, gone=False)
-    state.put("policies", {"metadata": {"namespace": "a", "name": "p"}, "spec": {"podSelector": {}}}, gone=False)
-    one.step(1.0)
+    state.put("pods", new, deleted=False)
+    state.put("policies", {"metadata": {"namespace": "a", "name": "p"}, "spec": {"podSelector": {}}}, deleted=False)
+    policy_agent.step(1.0)
     assert nft.put_in[-1].receiving["10.1.0.2"].startswith("jump")  # what is told is obeyed
     assert "10.1.0.3" not in nft.put_in[-1].sending
     state.follow("policies", following=True)
-    one.step(2.0)
+    policy_agent.step(2.0)
     assert nft.put_in[-1].receiving["10.1.0.3"].startswith("jump")
 
 
-def test_a_machine_starts_with_the_very_frame_that_the_agent_looks_for() -> None:
+def test_a_node_boots_with_the_base_table_that_the_agent_expects() -> None:
     text = (HERE_OF_NODES / "node" / "closed.nft").read_text()
     assert "".join(line for line in text.splitlines(keepends=True) if not line.startswith("#")) == table.new_frame()

@@ -1,4 +1,4 @@
-"""What the agent of the network policies renders for every form of a policy."""
+"""The nftables rules that the agent generates for each form of NetworkPolicy."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def cluster(*specs: dict[str, Any], pods: tuple[NetworkedPod, ...] = PODS) -> Cl
         for number, spec in enumerate(specs)
     }
     namespaces: dict[str, Labels] = {"a": {"team": "a"}, "b": {"team": "b"}}
-    return ClusterState({one.uid: one for one in pods}, namespaces, policies)
+    return ClusterState({known_pod.uid: known_pod for known_pod in pods}, namespaces, policies)
 
 
 def received(*rules: Any, pods: tuple[NetworkedPod, ...] = PODS) -> list[str] | None:
@@ -49,14 +49,14 @@ def sent(*rules: Any) -> list[str] | None:
 
 
 def rules_of(known: ClusterState) -> Rules:
-    return Rules(known, {uid: one.address for uid, one in known.pods.items()})
+    return Rules(known, {uid: known_pod.address for uid, known_pod in known.pods.items()})
 
 
 def from_pods(name: str, **more: Any) -> dict[str, Any]:
     return {"from": [{"podSelector": {"matchLabels": {"app": name}}}], **more}
 
 
-def test_a_pod_that_no_policy_selects_is_free() -> None:
+def test_a_pod_that_no_policy_selects_is_unrestricted() -> None:
     assert rules_of(cluster()).permits(SERVER, "Ingress") is None
     elsewhere = {"podSelector": {"matchLabels": {"app": "friend"}}}
     assert rules_of(cluster(elsewhere)).permits(SERVER, "Ingress") is None
@@ -66,7 +66,7 @@ def test_a_pod_that_no_policy_selects_is_free() -> None:
     assert rules_of(foreign).permits(SERVER, "Ingress") is None
 
 
-def test_a_selected_pod_without_rules_may_nothing() -> None:
+def test_a_selected_pod_without_rules_is_fully_blocked() -> None:
     assert received() == []
     assert sent() == []
     assert rules_of(cluster({"podSelector": {}, "policyTypes": ["Ingress"]})).permits(SERVER, "Egress") is None
@@ -80,7 +80,7 @@ def test_a_selected_pod_without_rules_may_nothing() -> None:
         ({"podSelector": {}, "policyTypes": ["Egress"]}, None, []),
     ],
 )
-def test_directions_that_a_policy_does_not_name(spec: Any, ingress: Any, egress: Any) -> None:
+def test_default_policy_types(spec: Any, ingress: Any, egress: Any) -> None:
     rules = rules_of(cluster(spec))
     assert (rules.permits(SERVER, "Ingress"), rules.permits(SERVER, "Egress")) == (ingress, egress)
 
@@ -139,15 +139,15 @@ def test_forms_of_an_egress_rule() -> None:
 
 
 def test_policies_add_up() -> None:
-    one = {"podSelector": {}, "ingress": [from_pods("friend")]}
-    two = {
+    first = {"podSelector": {}, "ingress": [from_pods("friend")]}
+    second = {
         "podSelector": {"matchLabels": {"app": "server"}},
         "ingress": [{"ports": [{"port": 80}]}, from_pods("friend")],
     }
-    assert rules_of(cluster(one, two)).permits(SERVER, "Ingress") == ["ip saddr { 10.1.0.3 }", "tcp dport { 80 }"]
+    assert rules_of(cluster(first, second)).permits(SERVER, "Ingress") == ["ip saddr { 10.1.0.3 }", "tcp dport { 80 }"]
 
 
-def test_a_namespace_that_is_not_known_yet_lets_nobody_in() -> None:
+def test_an_unknown_namespace_matches_no_selector() -> None:
     known = cluster({"podSelector": {}, "ingress": [{"from": [{"namespaceSelector": {}}]}]})
     del known.namespaces["b"]
     assert rules_of(known).permits(SERVER, "Ingress") == ["ip saddr { 10.1.0.2/31, 10.1.0.4 }"]
@@ -166,11 +166,11 @@ def test_a_namespace_that_is_not_known_yet_lets_nobody_in() -> None:
         ({"key": "app", "operator": "DoesNotExist"}, False),
     ],
 )
-def test_expressions_of_labels(expression: Any, matches: bool) -> None:
+def test_label_match_expressions(expression: Any, matches: bool) -> None:
     assert selects({"matchExpressions": [expression]}, {"app": "server"}) is matches
 
 
-def test_an_operator_that_nobody_knows_is_refused() -> None:
+def test_an_unknown_selector_operator_is_rejected() -> None:
     with pytest.raises(ValueError, match="Like"):
         selects({"matchExpressions": [{"key": "app", "operator": "Like"}]}, {})
 
@@ -178,7 +178,7 @@ def test_an_operator_that_nobody_knows_is_refused() -> None:
 DENY: dict[str, Any] = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
 
 
-def test_verdicts_of_free_and_selected_pods() -> None:
+def test_verdicts_of_unrestricted_and_selected_pods() -> None:
     fences = table.render(cluster(DENY | {"podSelector": {"matchLabels": {"app": "server"}}}), "n1", HERE)
     assert fences.sending["10.1.0.3"] == "goto landed"
     assert fences.receiving["10.1.0.3"] == "accept"
@@ -191,12 +191,12 @@ def test_pods_with_the_same_permissions_share_a_chain() -> None:
     assert len(table.render(cluster(DENY), "n1", HERE).chains) == 2
 
 
-def test_who_is_not_known_stays_closed() -> None:
+def test_an_unknown_pod_stays_blocked() -> None:
     fences = table.render(cluster(), "n1", HERE | {"10.1.0.9": "uid-of-nobody"})
     assert set(fences.sending) == set(fences.receiving) == {"10.1.0.2", "10.1.0.3"}
 
 
-def test_an_address_that_the_api_still_gives_to_another_pod_stays_closed() -> None:
+def test_an_address_that_the_api_still_lists_for_another_pod_stays_blocked() -> None:
     """After a restart of the machine the API remembers the addresses of before for a while."""
     fences = table.render(cluster(), "n1", {"10.1.0.3": "uid-server", "10.1.0.7": "uid-friend"})
     assert set(fences.sending) == {"10.1.0.7"}
@@ -204,7 +204,7 @@ def test_an_address_that_the_api_still_gives_to_another_pod_stays_closed() -> No
     assert set(table.render(cluster(), "n1", {"10.1.0.5": "uid-server"}).sending) == {"10.1.0.5"}
 
 
-def test_peers_on_the_own_machine_are_known_by_the_machine_and_others_by_the_api() -> None:
+def test_local_peer_addresses_come_from_the_node_and_remote_ones_from_the_api() -> None:
     admits = {"podSelector": {"matchLabels": {"app": "server"}}, "ingress": [{"from": [{"podSelector": {}}]}]}
     fences = table.render(cluster(admits), "n1", {"10.1.0.2": "uid-server", "10.1.0.8": "uid-friend"})
     (chain,) = fences.chains.values()
@@ -223,7 +223,7 @@ def test_a_change_of_policies_prepares_chains_first_and_then_touches_no_set_and_
 
 @pytest.mark.servers
 @pytest.mark.skipif(not shutil.which("nft"), reason="needs nft")
-def test_the_kernel_takes_what_is_rendered() -> None:
+def test_the_kernel_accepts_the_generated_rules() -> None:
     """In a network of its own, which ends with the command; skipped where nobody may make one."""
     rules = [{"ports": [{"port": 1, "endPort": 9}, {"protocol": "UDP"}]}, from_pods("friend"), {}]
     policy = DENY | {"ingress": rules, "egress": [{"ports": [{"port": "http"}]}]}

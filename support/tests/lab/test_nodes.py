@@ -1,4 +1,4 @@
-"""Machines whose start was interrupted: the guard finishes it, and nothing that runs is without its network."""
+"""If a node's start is interrupted, the timer completes it, and no running node is left without a network."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ ENDS: dict[str, Callable[[ContainerNodeFaults], None]] = {
 
 @pytest.mark.parametrize("mark", ENDS)
 @pytest.mark.parametrize("interrupted", [True, False])
-def test_a_fault_counts_as_ended_only_when_it_is(
+def test_a_faults_marker_is_removed_only_after_it_is_reverted(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, mark: str, interrupted: bool
 ) -> None:
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path))
@@ -89,7 +89,7 @@ def world(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> dict[str, Any]:
     ("runs", "attached", "done"),
     [(True, True, []), (True, False, ["attach"]), (False, False, ["rm", "run", "attach"])],
 )
-def test_a_machine_is_started_up_to_its_network(
+def test_starting_a_node_also_attaches_its_network(
     world: dict[str, Any], tmp_path: Path, runs: bool, attached: bool, done: list[str]
 ) -> None:
     world |= {"runs": runs, "attached": attached}
@@ -105,7 +105,7 @@ def test_a_machine_is_started_up_to_its_network(
         ("", False),  # no such card
     ],
 )
-def test_a_machine_has_its_network_when_it_has_its_address(
+def test_a_node_is_attached_once_it_has_its_address(
     monkeypatch: pytest.MonkeyPatch, shown: str, attached: bool
 ) -> None:
     monkeypatch.setattr(network, "run", lambda words, **_: CompletedProcess(words, 0, shown, ""))

@@ -1,4 +1,4 @@
-"""`holdfast up --with all` fetches no server whose licence the user must choose to take."""
+"""`holdfast up --with all` downloads no server whose licence the user must choose to accept."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast_lab import commands
 
 
 @pytest.mark.parametrize(("setups", "fetched"), [(["all"], False), (["mongodb"], True), (["all", "mongodb"], True)])
-def test_it_is_delivered_only_when_named(setups, fetched):
+def test_an_opt_in_setup_is_deployed_only_when_named(setups, fetched):
     with (
         mock.patch.multiple(commands, own_platform=mock.DEFAULT, elsewhere=lambda _: ""),
         mock.patch.object(commands.reservation, "reserved_for", return_value=nullcontext()),
@@ -20,5 +20,5 @@ def test_it_is_delivered_only_when_named(setups, fetched):
         pytest.raises(InterruptedError),
     ):
         commands.up(Namespace(system="", setups=setups, add=[], nodes=3))
-    names = {one.name for one in bring_up.up.call_args.args[0]()}
+    names = {system.name for system in bring_up.up.call_args.args[0]()}
     assert ("mongodb" in names, "kafka" in names) == (fetched, "all" in setups)

@@ -1,4 +1,4 @@
-"""Optional programs: when they are fetched, and what is left when one cannot be had. Go and its proxy are real."""
+"""When optional programs are built, and what still runs if one is unavailable. Uses real Go and a local proxy."""
 
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -84,7 +84,7 @@ def proxy(request, monkeypatch, go_on_the_path):
 @pytest.mark.parametrize(
     ("proxy", "why"), [(403, "403 Forbidden"), (404, "404 Not Found"), (502, "502 Bad Gateway")], indirect=["proxy"]
 )
-def test_a_refused_module_is_named_while_the_others_still_hang_and_asked_for_once(proxy, why, capsys):
+def test_a_rejected_module_is_requested_once_and_reported_while_other_downloads_hang(proxy, why, capsys):
     (over, asked), cluster = proxy, MagicMock()
     cluster.list.return_value = [machine("one") | {"metadata": {"labels": {"kubernetes.io/arch": "amd64"}}}]
     load_generator.build_if_needed([{"needs.load_generator"}], cluster, Steps())
@@ -110,11 +110,11 @@ def test_a_module_is_not_given_up_while_go_has_another_source_for_it(proxies, st
     assert go.is_final("https://a.test/example.org/module", status, proxies) is final
 
 
-def test_the_check_of_pins_names_every_module_that_is_gone(proxy, tmp_path):
+def test_the_pin_check_names_every_unavailable_module(proxy, tmp_path):
     proxy[0].set()
     source = pins.go_modules(VEGETA.source, "later", tmp_path)
     assert len(source.gone) == source.pins > 1
-    assert [one for one in source.gone if one.startswith(f"{REFUSED}@v12.13.0: ") and "403" in one]
+    assert [message for message in source.gone if message.startswith(f"{REFUSED}@v12.13.0: ") and "403" in message]
 
 
 @pytest.mark.parametrize(
@@ -130,24 +130,24 @@ def test_the_check_of_pins_names_every_module_that_is_gone(proxy, tmp_path):
         ("bud-stack", [], ["dapr"]),
     ],
 )
-def test_a_run_beyond_the_smoke_fetches_what_its_scenarios_need(profile, words, needed):
+def test_a_run_with_more_than_smoke_tests_fetches_what_its_scenarios_need(profile, words, needed):
     scenarios = provision.chosen_scenarios(words, [load_profile(profile)])
     assert needed_by(scenarios, {**ADDABLE, "vegeta": "needs.load_generator"}) == needed
 
 
 @pytest.mark.parametrize(("system", "name"), [("hello-dd", "jaeger"), ("bud-stack", "dapr")])
-def test_a_system_is_delivered_without_a_program_until_it_is_added(system, name):
+def test_a_system_is_deployed_without_a_program_until_it_is_added(system, name):
     def delivered():
         with ExampleSystem(system).with_variants() as folder:
             taken_out = f"without/{name}" in (folder / "kustomization.yaml").read_text()
-        return not taken_out, f"common-{name}" in system_images._builders(ExampleSystem(system).folder, Steps())
+        return not taken_out, f"common-{name}" in system_images._archive_builders(ExampleSystem(system).folder, Steps())
 
     assert delivered() == (False, False)
     add(name)
     assert delivered() == (True, True)
 
 
-def test_nobody_waits_for_a_part_that_is_taken_out():
+def test_an_omitted_workload_is_not_awaited():
     assert "Deployment/trace-store" not in ExampleSystem("hello-dd").parts
     add("jaeger")
     assert "Deployment/trace-store" in ExampleSystem("hello-dd").parts
@@ -165,7 +165,7 @@ def test_a_scenario_is_skipped_with_the_command_that_adds_its_program(profile, t
     assert f"`holdfast up --add {name}`" in needs.lacking([find(tag)])
 
 
-def test_a_set_up_whose_program_cannot_be_had_is_skipped_and_the_others_run(proxy, monkeypatch):
+def test_a_setup_whose_program_is_unavailable_is_skipped_and_the_others_run(proxy, monkeypatch):
     monkeypatch.setattr(conda.Environment, "is_there", lambda _: True)
     proxy[0].set()
     cnpg, patroni = ExampleSystem("cnpg", SETUPS), ExampleSystem("patroni", SETUPS)
@@ -178,7 +178,7 @@ def test_a_set_up_whose_program_cannot_be_had_is_skipped_and_the_others_run(prox
 
 
 @pytest.mark.parametrize("added", [False, True])
-def test_the_operators_set_up_has_its_archive_only_with_seaweedfs(monkeypatch, added):
+def test_the_cnpg_setup_has_an_archive_only_with_seaweedfs(monkeypatch, added):
     monkeypatch.setattr(conda.Environment, "is_there", lambda _: added)
     cnpg = ExampleSystem("cnpg", SETUPS)
     assert (cnpg.consists_of, "Backup/first" in cnpg.parts, not cnpg.without) == (["cnpg"], added, added)

@@ -1,4 +1,4 @@
-"""Servers beside the cluster: they start once, keep their data while they sleep, and leave nothing when removed."""
+"""Servers outside the cluster start once, keep their data while stopped, and leave nothing behind when removed."""
 
 from __future__ import annotations
 
@@ -44,7 +44,9 @@ class Host:
         own = {name: process for name, (where, process) in self.containers.items() if where == storage}
         match words:
             case ("ps", *_):
-                return json.dumps([{"Names": [name], "State": "running", "Pid": one.pid} for name, one in own.items()])
+                return json.dumps(
+                    [{"Names": [name], "State": "running", "Pid": container.pid} for name, container in own.items()]
+                )
             case ("run", "--detach", "--name", name, *_):
                 assert name not in self.containers
                 self.containers[name] = storage, Popen(["sleep", "600"])
@@ -61,7 +63,7 @@ class Host:
         self.containers[name][1].wait()
 
     def unmount_below(self, folder: Path) -> None:
-        self.mounts = {one for one in self.mounts if not one.is_relative_to(folder)}
+        self.mounts = {mount for mount in self.mounts if not mount.is_relative_to(folder)}
 
     def disk(self, name: str) -> Path:
         return self.provider.folders.state / "outside" / name
@@ -100,7 +102,9 @@ def test_down_leaves_no_container_no_mount_and_no_data(here: Host) -> None:
 
 
 @pytest.mark.process
-def test_the_setup_alone_is_removed_also_without_its_namespace(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_setups_servers_are_removed_even_if_its_namespace_is_gone(
+    here: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(kubectl, "run", lambda *_, **__: '{"items": []}')
     here.bring_up()
     delivery.remove(SETUP, here.provider)
@@ -109,7 +113,7 @@ def test_the_setup_alone_is_removed_also_without_its_namespace(here: Host, monke
 
 
 @pytest.mark.process
-def test_they_sleep_with_their_setup_and_keep_their_data(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_servers_stop_with_their_setup_and_keep_their_data(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     website = {
         "kind": "Deployment",
         "metadata": {"name": "django", "namespace": "outside", "labels": {LABEL: "outside"}},
@@ -125,7 +129,7 @@ def test_they_sleep_with_their_setup_and_keep_their_data(here: Host, monkeypatch
 
 
 @pytest.mark.process
-def test_only_one_that_has_ended_is_started_again(here: Host) -> None:
+def test_only_a_server_that_has_exited_is_restarted(here: Host) -> None:
     here.bring_up()
     assert here.parts.not_ready() == []
     here.end(NAMES[1])
@@ -136,14 +140,14 @@ def test_only_one_that_has_ended_is_started_again(here: Host) -> None:
 
 
 @pytest.mark.process
-def test_none_outlives_the_state_of_podman(here: Host) -> None:
+def test_servers_are_stopped_before_podmans_state_is_cleared(here: Host) -> None:
     here.bring_up()
     here.provider.outside.stop_all()
     assert here.containers == {}
 
 
 @pytest.mark.process
-def test_secrets_are_in_no_command_and_in_a_folder_of_root_alone(here: Host) -> None:
+def test_secrets_stay_off_command_lines_and_in_a_root_only_folder(here: Host) -> None:
     here.bring_up()
     assert "s3cret" not in str(here.started)
     assert json.loads((here.disk(NAMES[0]) / "secrets.json").read_text()) == SECRETS
@@ -161,6 +165,6 @@ def test_a_new_namespace_gets_new_servers(here: Host, new: bool, left: list[str]
 def test_another_platform_is_refused_with_the_remedy() -> None:
     kind = MagicMock()
     kind.name = "kind"
-    with pytest.raises(Refusal, match="servers beside the cluster, which kind cannot run") as refused:
+    with pytest.raises(Refusal, match="servers outside the cluster, which kind cannot run") as refused:
         OutsideParts(SETUP, kind).prepare(lambda: True)
     assert "HOLDFAST_PLATFORM=embedded" in refused.value.remedy

@@ -1,4 +1,4 @@
-"""What holdfast has not delivered is not scaled, overwritten or removed, also in a namespace named as a set-up's."""
+"""holdfast never scales, overwrites or removes what it did not deploy, even in a namespace named like a set-up."""
 
 from unittest.mock import MagicMock
 
@@ -29,27 +29,27 @@ def asked(monkeypatch):
     assert [words for words in fake.asked if "get " not in words] == []
 
 
-def test_a_users_database_is_neither_put_to_sleep_nor_removed(asked):
+def test_a_users_database_is_neither_scaled_down_nor_removed(asked):
     delivery.put_to_sleep([PATRONI], EmbeddedProvider(), Steps())
     delivery.remove(PATRONI, EmbeddedProvider())
     assert asked.asked
 
 
-def test_nothing_is_delivered_into_a_users_namespace(asked):
-    with pytest.raises(Refusal, match="was not made by holdfast") as refused:
+def test_nothing_is_deployed_into_a_users_namespace(asked):
+    with pytest.raises(Refusal, match="was not created by holdfast") as refused:
         delivery.deliver(PATRONI, EmbeddedProvider(), Steps())
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
 
 
-def test_a_namespace_is_not_removed_with_a_guest_in_it(asked):
+def test_a_namespace_with_a_foreign_workload_is_not_removed(asked):
     asked.namespace["labels"] = {LABEL: PATRONI.name}
     asked.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
-    with pytest.raises(Refusal, match=r"did not deliver: orders\."):
+    with pytest.raises(Refusal, match=r"did not deploy: orders\."):
         delivery.remove(PATRONI, EmbeddedProvider())
 
 
 @pytest.mark.parametrize(("delivered", "awake"), [({"patroni": "databases"}, [PATRONI]), ({}, [])])
-def test_a_setup_stays_awake_for_a_profile_of_its_namespace(monkeypatch, delivered, awake):
-    monkeypatch.setattr(hooks, "_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
+def test_a_setup_keeps_running_if_a_profile_uses_its_namespace(monkeypatch, delivered, awake):
+    monkeypatch.setattr(hooks, "_load_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
     monkeypatch.setattr(systems, "delivered", lambda _: delivered)
-    assert hooks._needed(MagicMock(), {"postgres"}) == awake
+    assert hooks._required_systems(MagicMock(), {"postgres"}) == awake

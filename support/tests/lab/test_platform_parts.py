@@ -45,7 +45,7 @@ def test_what_is_built_is_not_built_again(tmp_path: Path) -> None:
     cache.build_once(target, lambda _: pytest.fail("built again"))
 
 
-def test_digest_sees_names_contents_and_order(tmp_path: Path) -> None:
+def test_a_digest_depends_on_names_contents_and_order(tmp_path: Path) -> None:
     (tmp_path / "a").write_text("1")
     first = cache.digest([tmp_path, "x"])
     assert first == cache.digest([tmp_path, "x"])
@@ -54,7 +54,7 @@ def test_digest_sees_names_contents_and_order(tmp_path: Path) -> None:
     assert first != cache.digest([tmp_path, "x"])
 
 
-def test_who_is_not_root_is_told_so(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_running_without_root_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.geteuid", lambda: 1000)
     with pytest.raises(Refusal) as refused:
         host.require_root()
@@ -62,14 +62,14 @@ def test_who_is_not_root_is_told_so(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "sudo" in refused.value.remedy
 
 
-def test_a_full_disk_is_named_with_its_figures(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_full_disk_is_reported_with_needed_and_free_space(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(host, "free_gib", lambda _: 1.5)
     with pytest.raises(Refusal, match=r"12 GiB are needed .* 1\.5 GiB are free") as refused:
         host.require_disk(Folders(tmp_path / "cache", tmp_path / "state"), warm=False)
     assert refused.value.exit_code == ExitCode.NO_DISK_SPACE
 
 
-def test_a_network_in_the_way_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_conflicting_network_interface_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     answer = '[{"ifname": "lab0", "addr_info": [{"local": "198.18.7.1"}]}]'
     monkeypatch.setattr(network, "run", lambda *_, **__: type("Done", (), {"stdout": answer}))
     with pytest.raises(Refusal, match=r"lab0 has 198\.18\.7\.1") as refused:
@@ -77,12 +77,12 @@ def test_a_network_in_the_way_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
 
 
-def test_limits_never_exceed_the_machines_own(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ulimits_never_exceed_the_hosts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("resource.getrlimit", lambda _: (64, 4096))
     assert host.ulimits() == ["nofile=4096:4096", "nproc=4096:4096"]
 
 
-def test_the_machines_share_what_the_host_has(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_nodes_share_the_hosts_resources(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.cpu_count", lambda: 2)
     monkeypatch.setattr(host, "memory_gib", lambda: 24.0)
     memory = "16384Mi"  # 8 of the 24 GiB for each machine; of twice 2000m 1260m, 100m for Traefik, 220m for the first
@@ -95,7 +95,7 @@ def test_nodes_have_fixed_names_and_addresses() -> None:
     assert (EmbeddedNode(2).name, EmbeddedNode(2).address) == ("holdfast-2", "198.18.0.12")
 
 
-def test_the_library_is_told_the_kubeconfig_that_each_provider_writes() -> None:
+def test_the_library_gets_the_kubeconfig_path_of_each_provider() -> None:
     assert {provider.name: provider.kubeconfig for provider in map(platforms.by_name, kubeconfigs())} == kubeconfigs()
 
 
@@ -106,7 +106,7 @@ def test_an_unknown_platform_is_refused(monkeypatch: pytest.MonkeyPatch) -> None
 
 
 @pytest.mark.process
-def test_a_failed_command_says_its_last_words() -> None:
+def test_a_failed_command_reports_the_end_of_its_output() -> None:
     with pytest.raises(commands.CommandFailed, match="ended with 3: no space left"):
         commands.run(["sh", "-c", "echo no space left >&2; exit 3"])
 
@@ -146,7 +146,7 @@ def _pod(started: str = STAMP) -> dict[str, Any]:
 WORKLOADS = [_workload(name) for name in ("a", "b", "c", "f")]
 
 
-def test_a_complete_cluster_lacks_nothing() -> None:
+def test_a_healthy_cluster_has_nothing_unready() -> None:
     assert readiness.missing([_node(), *WORKLOADS, _pod()], ["holdfast-1"], since=NOW) == []
 
 
@@ -196,7 +196,7 @@ def test_an_image_is_imported_again_when_its_layers_vanish_meanwhile(
     node, archive = MagicMock(), ImageArchive(Path("shop.tar"), "d1")
     cluster = EmbeddedCluster(MagicMock(podman=MagicMock(exec=command)))
     with contextlib.nullcontext() if good else pytest.raises(CommandFailed):
-        cluster._import(node, archive)
+        cluster._import_archive(node, archive)
     assert len(calls) == times
 
 
@@ -218,7 +218,7 @@ def test_going_back_to_an_earlier_image_of_the_same_name_imports_it_again(tmp_pa
     assert imported == ["shop-0a.tar", "shop-front-0a.tar", "shop-1b.tar", "shop-0a.tar"]
 
 
-def test_the_last_sign_of_a_cluster_is_what_etcd_wrote_last(tmp_path: Path) -> None:
+def test_the_cluster_stop_time_is_etcds_last_write(tmp_path: Path) -> None:
     platform = EmbeddedProvider(Folders(tmp_path / "cache", tmp_path))
     assert platform._last_etcd_write() == pytest.approx(time.time(), abs=60)
     wal = platform.folders.node(EmbeddedNode(1)) / "etcd/member/wal"
@@ -232,4 +232,4 @@ def test_the_last_sign_of_a_cluster_is_what_etcd_wrote_last(tmp_path: Path) -> N
 def test_the_digests_of_a_cluster_read_files_that_exist(tmp_path: Path) -> None:
     """They name source files by hand, so a rename would otherwise first be noticed in `holdfast up`."""
     platform = EmbeddedProvider(Folders(tmp_path / "cache", tmp_path))
-    assert platform._add_ons() != platform._made_of(platform.route)
+    assert platform._add_ons_digest() != platform._cluster_digest(platform.route)

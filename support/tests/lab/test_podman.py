@@ -1,4 +1,4 @@
-"""Whether a container's first process lives is asked of the kernel, not of podman."""
+"""Whether a container is alive is read from /proc, not from podman."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def test_a_container_that_never_started_is_not_alive() -> None:
     assert not Container("node", "created", 0).alive
 
 
-def test_a_process_that_has_ended_is_not_alive_although_nobody_has_read_its_end() -> None:
+def test_a_zombie_process_is_not_alive() -> None:
     ended = os.fork()
     if ended == 0:
         os._exit(0)

@@ -1,4 +1,4 @@
-"""Programs of the embedded platform: built once, and what was only needed for compiling does not stay."""
+"""The embedded platform's programs are built once, and the compiler's caches are removed afterwards."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def left(folders: Folders) -> set[str]:
     return {path.name for path in folders.cache.iterdir()}
 
 
-def test_programs_share_what_is_compiled_and_only_they_stay(go: list[str], folders: Folders) -> None:
+def test_programs_share_a_build_cache_and_only_the_binaries_are_kept(go: list[str], folders: Folders) -> None:
     programs.build_all(folders, Steps())
     assert left(folders) == {"programs", "go-build", "go-mod"}, "Contour's manifests are still to be taken"
     build(folders)
@@ -85,7 +85,7 @@ def test_no_compiler_is_needed_for_what_is_built(
     assert go == []
 
 
-def test_a_build_that_failed_goes_on_where_it_stopped(
+def test_a_failed_build_resumes_where_it_stopped(
     go: list[str], folders: Folders, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def run(*_: object, **__: object) -> None:

@@ -1,4 +1,4 @@
-"""The judge of proofs: what counts as caught, and what does not."""
+"""`holdfast prove`: how sabotages are selected and grouped, and when one counts as caught."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from support.tests.acceptance.conftest import SYSTEMS
 BROKEN = Sabotage("JS-S-99", "stock is kept", "live", ["JS-206"], "stock unchanged after a confirmed sale")
 
 
-def test_red_with_the_cause_is_caught() -> None:
+def test_a_failure_that_names_the_cause_counts_as_caught() -> None:
     seen = {
         "JS-206": PromiseOutcome(["failed"], ["The sale of Anna: Stock unchanged after\na confirmed sale (10 pieces)."])
     }
@@ -43,11 +43,11 @@ def test_red_with_the_cause_is_caught() -> None:
         (None, "JS-206 stayed unchecked"),
     ],
 )
-def test_everything_but_failed_is_not_caught(outcome: PromiseOutcome | None, complaint: str) -> None:
+def test_no_status_other_than_failed_counts_as_caught(outcome: PromiseOutcome | None, complaint: str) -> None:
     assert complaint in judge(BROKEN, {"JS-206": outcome} if outcome else {}, ["JS-206"])
 
 
-def test_red_without_the_cause_is_not_caught() -> None:
+def test_a_failure_without_the_cause_does_not_count_as_caught() -> None:
     complaints = judge(BROKEN, {"JS-206": PromiseOutcome(["failed"], ["something is wrong"])}, ["JS-206"])
     assert complaints == ["no message names the cause 'stock unchanged after a confirmed sale' in its first 10 lines"]
 
@@ -62,7 +62,7 @@ def test_results_are_read_per_promise(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("status", "caught"), [("failed", True), ("broken", False)])
-def test_a_second_red_step_may_name_the_cause(tmp_path: Path, status: str, caught: bool) -> None:
+def test_a_second_failed_step_may_name_the_cause(tmp_path: Path, status: str, caught: bool) -> None:
     first = {"name": "first", "status": "failed", "statusDetails": {"message": "Too late."}}
     details = status_details(Explanation("Wrong.", observations=[BROKEN.named_cause]))
     second = {"name": "second", "status": status, "statusDetails": vars(details)}
@@ -71,14 +71,14 @@ def test_a_second_red_step_may_name_the_cause(tmp_path: Path, status: str, caugh
     assert (judge(BROKEN, outcomes(tmp_path), ["JS-206"]) == []) == caught
 
 
-def test_a_harmless_variant_leaves_everything_green() -> None:
+def test_a_harmless_variant_must_fail_no_test() -> None:
     seen = {"JS-206": PromiseOutcome(["passed", "skipped"])}
-    assert judge_harmless(seen, code=0) == []
-    assert judge_harmless(seen, code=3) == ["the run ended with 3"]
-    assert judge_harmless(seen | {"JS-207": PromiseOutcome(["passed", "broken"])}, code=1) == ["JS-207 is broken"]
+    assert judge_harmless(seen, exit_code=0) == []
+    assert judge_harmless(seen, exit_code=3) == ["the run ended with 3"]
+    assert judge_harmless(seen | {"JS-207": PromiseOutcome(["passed", "broken"])}, exit_code=1) == ["JS-207 is broken"]
 
 
-def test_the_id_of_a_sabotage_tells_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_sabotage_id_selects_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOLDFAST_PROFILE", "orders.yaml")
     ((system, sabotage),) = variants(["JS-S-28"])
     assert (system.name, sabotage.id) == ("jewelry-shop", "JS-S-28")
@@ -86,7 +86,7 @@ def test_the_id_of_a_sabotage_tells_its_system(monkeypatch: pytest.MonkeyPatch) 
     assert (setup.option, sabotage.must_fail) == ("--with patroni", [])
 
 
-def test_words_for_several_variants() -> None:
+def test_selectors_that_match_several_variants() -> None:
     def ids(*wanted: str) -> list[str]:
         return [sabotage.id for _, sabotage in variants(wanted, SYSTEMS)]
 
@@ -100,12 +100,12 @@ def test_words_for_several_variants() -> None:
 def test_a_sabotage_that_two_systems_ship_is_proved_on_both(tmp_path: Path) -> None:
     for name in ("two_rooms", "two_halls"):
         shutil.copytree(SYSTEMS / "two_rooms", tmp_path / name)
-    found = [(system.name, one.id) for system, one in variants(["TR-S-01", "all"], tmp_path)]
+    found = [(system.name, variant.id) for system, variant in variants(["TR-S-01", "all"], tmp_path)]
     assert found == [("two-halls", "TR-S-01"), ("two-rooms", "TR-S-01")]
 
 
 def test_sabotages_with_one_id_have_a_proof_each_and_can_be_proved_alone() -> None:
-    names = [one.name for _, one in variants(["all", "harmless"])]
+    names = [variant.name for _, variant in variants(["all", "harmless"])]
     assert len(names) == len(set(names)), "give one of them a `suffix`"
     assert [system.name for system, _ in variants(["WB-S-05"])] == ["django", "hello-dd"]
     assert [system.name for system, _ in variants(["WB-S-05.django"])] == ["django"]
@@ -113,7 +113,7 @@ def test_sabotages_with_one_id_have_a_proof_each_and_can_be_proved_alone() -> No
 
 
 def _tried(*wanted: str) -> list[list[str]]:
-    return [[one.id for one in tried] for _, tried in runs(variants(wanted))]
+    return [[variant.id for variant in tried] for _, tried in runs(variants(wanted))]
 
 
 def test_harmless_variants_are_tried_together_unless_they_contradict_each_other() -> None:
@@ -124,15 +124,15 @@ def test_harmless_variants_are_tried_together_unless_they_contradict_each_other(
     assert len(_tried("harmless")) == 10, "three of the shop, one of each other system, a website, a cache, a database"
 
 
-def test_variants_that_set_the_same_do_not_agree() -> None:
-    def one(size: int, **more: str) -> Sabotage:
+def test_variants_that_change_the_same_field_are_incompatible() -> None:
+    def scale_to(size: int, **more: str) -> Sabotage:
         patch = {"kind": "deployment", "name": "hall", "body": {"spec": {"replicas": size}}}
         return Sabotage("TR-H-02", "more halls", "live", [], steps=({"patch": patch},), **more)  # type: ignore[arg-type]
 
     other = {"kind": "configmap", "name": "hall", "body": {"data": {"LIGHT": "on"}}}
-    assert not one(3).agrees_with(one(4))
-    assert one(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], steps=({"patch": other},)))
-    assert not one(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], profile="rooms.yaml"))
+    assert not scale_to(3).agrees_with(scale_to(4))
+    assert scale_to(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], steps=({"patch": other},)))
+    assert not scale_to(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], profile="rooms.yaml"))
 
 
 @pytest.fixture
@@ -172,13 +172,13 @@ def test_a_proof_is_run_with_the_profile_of_its_system(told: list[str]) -> None:
     ]
 
 
-def test_a_part_of_the_scenarios_can_be_run_and_is_no_proof(told: list[str]) -> None:
+def test_a_partial_run_is_not_recorded_as_a_proof(told: list[str]) -> None:
     assert main(["prove", "JS-H-12", "JS-H-06", "features/jewelry-shop/selling", "--tags", "@smoke"]) == 0
     assert "behave ['features/jewelry-shop/selling', '--tags', '@smoke'] jewelry-shop" in told
-    assert not [one for one in told if one.startswith("proof")]
+    assert not [event for event in told if event.startswith("proof")]
 
 
-def test_when_several_together_are_red_each_is_to_be_tried_alone(
+def test_a_failed_group_suggests_trying_each_variant_alone(
     told: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(prove, "outcomes", lambda _: {"JS-206": PromiseOutcome(["passed", "failed"], ["why"])})
@@ -186,7 +186,7 @@ def test_when_several_together_are_red_each_is_to_be_tried_alone(
     assert told.index("add metrics-server") < told.index("deliver"), "a skipped scenario proves nothing"
     said = capsys.readouterr().err
     assert 'holdfast prove JS-H-12 --tags "@JS-206"; holdfast prove JS-H-06 --tags "@JS-206"' in said
-    assert not [one for one in told if one.startswith("proof")], "nobody knows which of them it was"
+    assert not [event for event in told if event.startswith("proof")], "any of them may have caused the failure"
 
 
 def test_the_catalogue_of_promises_lists_every_sabotage_that_can_be_proved() -> None:

@@ -1,4 +1,4 @@
-"""One command at a time on the lab's cluster: who waits, who is refused, and what a reservation leaves."""
+"""Only one command uses the local cluster at a time. Others wait or are rejected."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def holder(doing: str) -> subprocess.Popen[str]:
 
 
 @pytest.mark.process
-def test_nobody_repairs_the_platform_under_a_run(state: Path) -> None:
+def test_up_is_rejected_during_a_test_run(state: Path) -> None:
     run = holder("the run abc123")
     with (
         pytest.raises(Refusal, match=rf"the run abc123 \(process {run.pid}\) is at work, and holdfast up") as refused,
@@ -50,7 +50,7 @@ def test_nobody_repairs_the_platform_under_a_run(state: Path) -> None:
 
 
 @pytest.mark.process
-def test_a_run_waits_for_an_up_that_is_at_work() -> None:
+def test_a_run_waits_for_up_to_finish() -> None:
     up = holder(UP)
     told: list[str] = []
 
@@ -59,7 +59,7 @@ def test_a_run_waits_for_an_up_that_is_at_work() -> None:
         up.communicate()  # now it may end
 
     with reserved_for("the run abc123", say):
-        assert told == [f"{UP} (process {up.pid}) is at work; waiting for it"]
+        assert told == [f"waiting for {UP} (process {up.pid}) to finish"]
 
 
 @pytest.mark.process
@@ -71,7 +71,7 @@ def test_a_lock_does_not_outlive_a_killed_holder() -> None:
         pass
 
 
-def test_children_are_told_of_a_reservation_while_it_lasts() -> None:
+def test_child_processes_inherit_a_reservation_while_it_lasts() -> None:
     with reserved_for("the run abc123", print):
         assert HELD_VARIABLE in os.environ
     assert HELD_VARIABLE not in os.environ

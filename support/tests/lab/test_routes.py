@@ -51,7 +51,7 @@ def test_prebuilt_programs_come_first_with_any_conda_client(folders, on_path, cl
     assert tried(folders) == (["prebuilt", "compiled"], [])
 
 
-def test_without_a_conda_client_one_line_says_that_it_is_compiled(folders):
+def test_without_a_conda_client_a_message_announces_compiling(folders):
     names, (line,) = tried(folders)
     assert names == ["compiled"]
     assert "micromamba, mamba or conda is not on the PATH: Kubernetes is compiled" in line
@@ -65,7 +65,7 @@ def test_prebuilt_programs_in_the_cache_need_no_client(folders, on_path):
     assert tried(folders) == (["prebuilt", "compiled"], [])
 
 
-def test_a_cluster_keeps_its_route_whatever_is_wanted(folders, on_path, monkeypatch):
+def test_an_existing_cluster_ignores_the_requested_route(folders, on_path, monkeypatch):
     on_path("micromamba", CONDA)
     assert tried(folders, kept="compiled") == (["compiled"], [])
     monkeypatch.setenv(routes.VARIABLE, "compiled")
@@ -75,7 +75,7 @@ def test_a_cluster_keeps_its_route_whatever_is_wanted(folders, on_path, monkeypa
     assert "until `holdfast down`" in line
 
 
-def test_a_cluster_of_a_release_without_routes_is_a_compiled_one(folders):
+def test_a_cluster_without_a_recorded_route_counts_as_compiled(folders):
     folders.state.mkdir()
     folders.cluster_file.write_text(json.dumps({"nodes": 3, "root": "/r", "made_of": "1", "complete": True}))
     assert EmbeddedProvider(folders).route.name == "compiled"

@@ -1,4 +1,4 @@
-"""Secrets made at delivery: keys load, certificates are believed, and what is there stays."""
+"""Generated Secrets: keys load, certificates verify, and existing values are kept."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_random_values_are_long_and_never_the_same() -> None:
     assert generated({"text": "app"}) == "app"
 
 
-def test_an_unknown_way_is_not_taken_for_another_one() -> None:
+def test_an_unknown_kind_of_secret_is_rejected() -> None:
     with pytest.raises(ValueError, match="randm"):
         generated("randm")
 
@@ -42,7 +42,7 @@ def _load_public(text: str) -> Any:
     return serialization.load_pem_public_key(text.encode())
 
 
-def test_a_public_half_belongs_to_its_private_key() -> None:
+def test_a_public_key_matches_its_private_key() -> None:
     made = missing(KEYS, {}, "rooms")
     private: Any = serialization.load_pem_private_key(made["inside"]["key"].encode(), password=None)
     assert private.key_size == 2048
@@ -58,7 +58,7 @@ def _store(made: secret_values.Values) -> Store:
 
 
 @pytest.mark.parametrize("name", ["door", "door.rooms", "door.rooms.svc.cluster.local", "localhost"])
-def test_a_leaf_is_believed_under_all_its_names(name: str) -> None:
+def test_a_certificate_verifies_for_all_its_names(name: str) -> None:
     made = missing(CERTIFICATES, {}, "rooms")
     leaf = x509.load_pem_x509_certificate(made["door"]["tls.crt"].encode())
     PolicyBuilder().store(_store(made)).build_server_verifier(x509.DNSName(name)).verify(leaf, [])
@@ -69,19 +69,19 @@ def test_a_leaf_is_believed_under_all_its_names(name: str) -> None:
         PolicyBuilder().store(_store(missing(CERTIFICATES, {}, "rooms"))).build_client_verifier().verify(leaf, [])
 
 
-def test_a_leaf_may_be_made_to_have_ended() -> None:
+def test_a_certificate_can_be_issued_already_expired() -> None:
     made = missing(CERTIFICATES, {}, "rooms")
     ended = x509.load_pem_x509_certificate(made["anna"]["tls.crt"].encode())
     assert ended.not_valid_before_utc < ended.not_valid_after_utc < datetime.now(UTC)
     assert missing(CERTIFICATES, made, "rooms") == {}, "and stays"
 
 
-def test_certificates_are_made_anew_together(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_certificates_are_reissued_together(monkeypatch: pytest.MonkeyPatch) -> None:
     made = missing(CERTIFICATES, {}, "rooms")
     for gone in made:
         anew = missing(CERTIFICATES, {name: made[name] for name in made if name != gone}, "rooms")
         assert all(anew[name] != made[name] for name in made), f"without {gone}"
-    monkeypatch.setattr(secret_values, "_DAYS", 1)
+    monkeypatch.setattr(secret_values, "_VALIDITY_DAYS", 1)
     short = missing(CERTIFICATES, {}, "rooms")
     monkeypatch.undo()
     assert missing(CERTIFICATES, short, "rooms").keys() == made.keys(), "they end within a day"

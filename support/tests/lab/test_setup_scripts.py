@@ -96,7 +96,7 @@ def test_a_server_takes_the_role_that_it_is_given(tmp_path: Path, answers: dict[
 
 @pytest.mark.parametrize("what", ["server", "sentinel"])
 @pytest.mark.parametrize("answers", [{"redis-sentinel-0": OTHER}, {"redis-sentinel-0": OTHER, OTHER: "slave"}, {}])
-def test_who_knows_no_master_that_answers_waits(tmp_path: Path, what: str, answers: dict[str, str]) -> None:
+def test_a_server_waits_until_a_master_responds(tmp_path: Path, what: str, answers: dict[str, str]) -> None:
     assert start(tmp_path, what, answers) == (None, "")
 
 
@@ -120,5 +120,7 @@ def test_a_sentinel_knows_the_master_by_address_and_keeps_its_id(tmp_path: Path)
     ],
     ids=["it does not answer", "a master", "no Sentinel yet", "known", "unknown to one"],
 )
-def test_a_copy_counts_when_every_sentinel_knows_it(tmp_path: Path, answers: dict[str, str], counts: bool) -> None:
+def test_a_replica_is_started_once_every_sentinel_has_discovered_it(
+    tmp_path: Path, answers: dict[str, str], counts: bool
+) -> None:
     assert (start(tmp_path, "known", answers)[0] == 0) is counts

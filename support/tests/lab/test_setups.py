@@ -1,4 +1,4 @@
-"""Small set-ups of a kind that users have: each describes itself completely, and is there only when it is asked for."""
+"""Each set-up has a complete and consistent description, and is deployed only when requested."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from holdfast_lab.embedded import system_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import ALL, LABEL, SETUPS, ExampleSystem
 
-SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda one: one.name)
+SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda setup: setup.name)
 Object = dict[str, Any]
 
 
@@ -36,7 +36,7 @@ def _files(setup: ExampleSystem) -> Iterator[Object]:
 def _in_folder(folder: Path) -> Iterator[Object]:
     kustomization = yaml.safe_load((folder / "kustomization.yaml").read_text())
     patches = [patch["path"] for patch in kustomization.get("patches", []) if "path" in patch]
-    for name in [*(one for one in kustomization["resources"] if one != manifests.MODULE), *patches]:
+    for name in [*(resource for resource in kustomization["resources"] if resource != manifests.MODULE), *patches]:
         file = folder / name
         for document in _in_folder(file) if file.is_dir() else yaml.load_all(file.read_text(), yaml.CSafeLoader):
             yield from document if isinstance(document, list) else [document]
@@ -47,8 +47,12 @@ def _in_folder(folder: Path) -> Iterator[Object]:
 def _workloads(setup: ExampleSystem) -> dict[str, Object]:
     """Whatever has instances, by kind and name; the kind Cluster is that of an operator, who makes the pods himself."""
     kinds = ("Deployment", "StatefulSet", "Cluster")
-    found = [one for one in _files(setup) if one.get("kind") in kinds and one["metadata"]["name"] != "any"]
-    return {f"{one['kind']}/{one['metadata']['name']}": one for one in found}
+    found = [
+        manifest
+        for manifest in _files(setup)
+        if manifest.get("kind") in kinds and manifest["metadata"]["name"] != "any"
+    ]
+    return {f"{manifest['kind']}/{manifest['metadata']['name']}": manifest for manifest in found}
 
 
 def _size(workload: Object) -> int:
@@ -59,17 +63,17 @@ def _size(workload: Object) -> int:
 def _named(part: Any, key: str) -> Iterator[Any]:
     """Whatever stands under this key, at any depth."""
     if isinstance(part, list):
-        for one in part:
-            yield from _named(one, key)
+        for child in part:
+            yield from _named(child, key)
     elif isinstance(part, dict):
         yield from [part[key]] if key in part else []
-        for one in part.values():
-            yield from _named(one, key)
+        for child in part.values():
+            yield from _named(child, key)
 
 
 def _added(files: Iterable[Object], key: str) -> list[Object]:
     """The list that patches put under this key of a pod."""
-    return [one for patch in files if patch.get("path") == f"/spec/template/spec/{key}" for one in patch["value"]]
+    return [entry for patch in files if patch.get("path") == f"/spec/template/spec/{key}" for entry in patch["value"]]
 
 
 def _containers(setup: ExampleSystem, workload: Object) -> list[Object]:
@@ -78,48 +82,54 @@ def _containers(setup: ExampleSystem, workload: Object) -> list[Object]:
 
 
 @SETUP
-def test_its_profile_describes_what_is_delivered(setup: ExampleSystem) -> None:
+def test_a_setups_profile_matches_its_manifests(setup: ExampleSystem) -> None:
     profile, workloads = load_profile(setup.name), _workloads(setup)
     assert profile.cluster.namespace == setup.namespace
-    services = {one["metadata"]["name"] for one in _files(setup) if one.get("kind") == "Service"}
+    services = {manifest["metadata"]["name"] for manifest in _files(setup) if manifest.get("kind") == "Service"}
     for entry in profile.entries.values():
         assert sum(_size(workloads[f"{entry.kind}/{name}"]) for name in entry.names) == entry.least
         assert entry.kind == "Cluster" or services >= set(entry.services)  # an operator makes the Services, too
     whole = profile.model_dump()
-    passwords = [one for key in ("secret", "password") for one in _named(whole, key) if isinstance(one, str)]
-    passwords += [one.removeprefix("secret:") for one in placeholders(whole) if one.startswith("secret:")]  # of actions
+    passwords = [
+        reference for key in ("secret", "password") for reference in _named(whole, key) if isinstance(reference, str)
+    ]
+    passwords += [
+        reference.removeprefix("secret:") for reference in placeholders(whole) if reference.startswith("secret:")
+    ]  # of actions
     made = {f"{name}/{key}" for name, keys in setup.secrets.items() for key in keys}
     assert made >= {place for place in passwords if place}
 
 
 @SETUP
-def test_a_delivery_waits_for_every_workload(setup: ExampleSystem) -> None:
+def test_deploying_waits_for_every_workload(setup: ExampleSystem) -> None:
     made = {
-        f"Pod/{one['metadata']['name']}-{number}": name
-        for name, one in _workloads(setup).items()
-        if one["kind"] == "Cluster"
-        for number in range(1, _size(one) + 1)
+        f"Pod/{manifest['metadata']['name']}-{number}": name
+        for name, manifest in _workloads(setup).items()
+        if manifest["kind"] == "Cluster"
+        for number in range(1, _size(manifest) + 1)
     }
-    backups = {f"Backup/{one['metadata']['name']}" for one in _files(setup) if one.get("kind") == "Backup"}
+    backups = {
+        f"Backup/{manifest['metadata']['name']}" for manifest in _files(setup) if manifest.get("kind") == "Backup"
+    }
     assert set(setup.delivery["wait_for"]) == (set(_workloads(setup)) - set(made.values())) | set(made) | backups
 
 
 @SETUP
-def test_whatever_a_pod_takes_is_there(setup: ExampleSystem) -> None:
+def test_every_referenced_secret_and_configmap_exists(setup: ExampleSystem) -> None:
     files = list(_files(setup))
-    taken = {(one["name"], one["key"]) for one in _named(files, "secretKeyRef") if not one.get("optional")}
-    whole = [one["name"] for one in _named(files, "secret") if "name" in one]  # an operator takes all of it
+    taken = {(item["name"], item["key"]) for item in _named(files, "secretKeyRef") if not item.get("optional")}
+    whole = [item["name"] for item in _named(files, "secret") if "name" in item]  # an operator takes all of it
     taken |= {(name, key) for name in whole for key in setup.secrets[name]}
     made = {(name, key) for name, keys in setup.secrets.items() for key in keys}
     taken |= made if "outside" in setup.delivery else set()  # servers beside the cluster get every Secret
     leaves = {name for name, key in made if key == "leaf"}  # for an Ingress, as it is or sabotaged
     assert taken == {(name, key) for name, key in made if name not in leaves and key != "ca.crt"}
-    shown = {one["secretName"] for entries in _named(files, "tls") if isinstance(entries, list) for one in entries}
-    assert shown | {one["name"] for entries in _named(files, "certificateRefs") for one in entries} <= leaves
-    settings = {one["metadata"]["name"] for one in files if one.get("kind") == "ConfigMap"}
+    shown = {item["secretName"] for entries in _named(files, "tls") if isinstance(entries, list) for item in entries}
+    assert shown | {item["name"] for entries in _named(files, "certificateRefs") for item in entries} <= leaves
+    settings = {item["metadata"]["name"] for item in files if item.get("kind") == "ConfigMap"}
     lists = (*_named(files, "volumes"), _added(files, "volumes"))
-    volumes = [one["configMap"] for some in lists for one in some if "configMap" in one]
-    assert {one["name"] for one in (*_named(files, "configMapRef"), *volumes)} == settings
+    volumes = [item["configMap"] for some in lists for item in some if "configMap" in item]
+    assert {item["name"] for item in (*_named(files, "configMapRef"), *volumes)} == settings
     common = system_images.entries(system_images.COMMON)
     entries = system_images.entries(setup.folder)
     built = [*entries, *(common[name] for entry in entries for name in entry.get("common", []))]
@@ -129,22 +139,22 @@ def test_whatever_a_pod_takes_is_there(setup: ExampleSystem) -> None:
 
 
 @SETUP
-def test_it_is_small_enough_to_live_beside_a_reference_system(setup: ExampleSystem) -> None:
+def test_a_setup_is_small_enough_to_run_next_to_an_example_system(setup: ExampleSystem) -> None:
     asked = [
-        int(container["resources"]["requests"]["cpu"].removesuffix("m")) * _size(one)
-        for one in _workloads(setup).values()
-        for container in _containers(setup, one)
+        int(container["resources"]["requests"]["cpu"].removesuffix("m")) * _size(workload)
+        for workload in _workloads(setup).values()
+        for container in _containers(setup, workload)
     ]
     assert 0 < sum(asked) <= 100  # thousandths of a processor; some 200 are free beside all reference systems
 
 
-def test_nobody_who_does_not_name_a_setup_means_it() -> None:
+def test_setups_are_not_selected_unless_named() -> None:
     setups = set(systems.known(SETUPS))
     assert setups
     assert setups.isdisjoint([*systems.known(), *known_profiles()])
 
 
-def test_a_setup_is_found_by_its_name_and_where_it_lives() -> None:
+def test_a_setup_is_found_by_name_and_by_namespace() -> None:
     patroni = ExampleSystem("patroni", SETUPS)
     assert systems.among(["patroni", "postgres", "jewelry-shop"]) == [patroni, ExampleSystem("jewelry-shop")]
     assert systems.living_in("databases") == patroni
@@ -153,7 +163,7 @@ def test_a_setup_is_found_by_its_name_and_where_it_lives() -> None:
     assert systems.living_in("somebody-elses") is None
 
 
-def test_an_unknown_setup_is_refused_with_those_that_there_are(capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_unknown_setup_is_rejected_with_the_valid_names(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["up", "--with", "patrony"]) == ExitCode.UNKNOWN_SYSTEM
     told = capsys.readouterr().err
     assert "There is no set-up called 'patrony'. Choose one of: " in told
@@ -177,19 +187,19 @@ def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest
     monkeypatch.setattr(delivery, "deliver_all", lambda *_: None)
     monkeypatch.setattr(EmbeddedProvider, "up", lambda _, __, archives: archives())
     assert cli.main(["up", *words.split()]) == ExitCode.OK
-    assert [one.name for one in built] == names.split()
+    assert [example.name for example in built] == names.split()
 
 
 def test_a_setup_is_removed_without_its_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     removed: list[ExampleSystem] = []
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
-    monkeypatch.setattr(delivery, "remove", lambda one, _: removed.append(one))
+    monkeypatch.setattr(delivery, "remove", lambda example, _: removed.append(example))
     monkeypatch.setattr(EmbeddedProvider, "down", lambda *_, **__: pytest.fail("the cluster is to stay"))
     assert cli.main(["down", "--with", "patroni"]) == ExitCode.OK
     assert removed == [ExampleSystem("patroni", SETUPS)]
 
 
-def test_the_status_says_who_is_there_and_who_sleeps(
+def test_status_lists_deployed_and_scaled_down_systems(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     where = MagicMock()
@@ -207,17 +217,17 @@ def test_the_status_says_who_is_there_and_who_sleeps(
     assert "patroni  asleep" in patroni
 
 
-def test_setups_that_are_not_wanted_sleep(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_setups_that_are_not_requested_are_scaled_to_zero(monkeypatch: pytest.MonkeyPatch) -> None:
     done: list[str] = []
-    monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: done.extend(f"sleep {one.name}" for one in of))
-    monkeypatch.setattr(delivery, "deliver", lambda one, *_: done.append(f"deliver {one.name}"))
-    monkeypatch.setattr(delivery._Delivery, "is_well", lambda _: False)
+    monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: done.extend(f"sleep {example.name}" for example in of))
+    monkeypatch.setattr(delivery, "deliver", lambda example, *_: done.append(f"deliver {example.name}"))
+    monkeypatch.setattr(delivery._Deployer, "is_well", lambda _: False)
     patroni, others = ExampleSystem("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
     delivery.deliver_all([ExampleSystem("jewelry-shop"), patroni], EmbeddedProvider(), Steps())
     assert done == [*(f"sleep {name}" for name in others), "deliver jewelry-shop", "deliver patroni"]
 
 
-def test_an_operator_goes_to_sleep_before_the_pods_that_it_would_make_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_operator_is_stopped_before_the_pods_that_it_would_recreate(monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[str] = []
     operator = {
         "kind": "Deployment",
@@ -236,7 +246,7 @@ def test_an_operator_goes_to_sleep_before_the_pods_that_it_would_make_anew(monke
     assert "delete pods --ignore-not-found orders-1 orders-2 orders-3" in then
 
 
-def test_what_only_an_operator_understands_is_told_apart() -> None:
+def test_custom_resources_are_separated_from_other_objects() -> None:
     named: Object = {"kind": "CustomResourceDefinition", "metadata": {}, "spec": {"names": {"kind": "Cluster"}}}
     cluster, space = {"kind": "Cluster", "metadata": {"namespace": "a"}}, {"kind": "Namespace", "metadata": {}}
     assert manifests.of_kinds_of_its_own([named, cluster, space]) == [cluster]

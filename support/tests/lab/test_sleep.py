@@ -1,4 +1,4 @@
-"""Systems are put to sleep and woken with the sizes that they had."""
+"""Systems are scaled to zero, and later back to their previous replica counts."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def _workload_of(name: str, size: int, **annotations: str) -> dict[str, Any]:
     }
 
 
-def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
+def test_scaling_to_zero_records_the_replica_count(asked: FakeKubectl) -> None:
     asked.workloads = [
         _workload_of("hall", 2),
         _workload_of("attic", 0, **{AWAKE_SIZE: "3"}),
@@ -41,15 +41,17 @@ def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
     assert "wait --for=delete pods hall-1 --timeout" in asked.asked[-1]
 
 
-def test_one_question_finds_who_is_awake_and_a_copy_in_another_namespace_is_left_alone(asked: FakeKubectl) -> None:
+def test_one_query_finds_running_systems_and_ignores_copies_in_other_namespaces(asked: FakeKubectl) -> None:
     asked.workloads = [_workload_of("hall", 2)]
     asked.workloads[0]["metadata"]["namespace"] = "theirs"
     delivery.put_to_sleep([ROOMS, SHOP], EmbeddedProvider(), Steps())
     assert asked.asked == ["get deployments,statefulsets -A -o json"]
 
 
-def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(delivery._Delivery, "wait", lambda one: asked.asked.append(f"(waited for {one.system.name})"))
+def test_scaling_up_restores_the_replica_count(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(
+        delivery._Deployer, "wait", lambda deployer: asked.asked.append(f"(waited for {deployer.system.name})")
+    )
     asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
     delivery.wake([ROOMS], EmbeddedProvider(), Steps())
     patches = [words for words in asked.asked if " patch " in words]
@@ -61,8 +63,8 @@ def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: p
     assert "get deployments,statefulsets" in asked.asked[-1], "who is awake is not waited for"
 
 
-def test_pods_that_are_tied_to_a_node_get_their_room_first(asked, monkeypatch):
-    monkeypatch.setattr(delivery._Delivery, "wait", lambda _: None)
+def test_statefulsets_are_scaled_up_first(asked, monkeypatch):
+    monkeypatch.setattr(delivery._Deployer, "wait", lambda _: None)
     hall, cellar = (_workload_of(name, 0, **{AWAKE_SIZE: "1"}) for name in ("hall", "cellar"))
     asked.workloads = [hall, cellar | {"kind": "StatefulSet"}]
     delivery.wake([ROOMS, SHOP], EmbeddedProvider(), Steps())
@@ -70,29 +72,29 @@ def test_pods_that_are_tied_to_a_node_get_their_room_first(asked, monkeypatch):
     assert kinds == ["statefulset", "statefulset", "deployment", "deployment"]
 
 
-def test_who_sleeps_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_workload_scaled_to_zero_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
-    monkeypatch.setattr(delivery._Delivery, "_parts", [])
-    one = delivery._Delivery(ROOMS, EmbeddedProvider())
-    assert (one.not_ready(), one.not_ready(awake=True)) == ([], ["hall is asleep"])
+    monkeypatch.setattr(delivery._Deployer, "_awaited_objects", [])
+    deployer = delivery._Deployer(ROOMS, EmbeddedProvider())
+    assert (deployer.not_ready(), deployer.not_ready(require_scaled_up=True)) == ([], ["hall is scaled to zero"])
 
 
-def test_a_delivery_wakes_before_it_looks(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_deploying_scales_up_before_checking_readiness(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
 
     def look(_: object) -> bool:
         asked.asked.append("(looked)")
         return True
 
-    monkeypatch.setattr(delivery._Delivery, "as_delivered", look)
-    monkeypatch.setattr(delivery._Delivery, "wait", lambda _: asked.asked.append("(waited)"))
-    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: [])
+    monkeypatch.setattr(delivery._Deployer, "as_delivered", look)
+    monkeypatch.setattr(delivery._Deployer, "wait", lambda _: asked.asked.append("(waited)"))
+    monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: [])
     delivery.deliver(ROOMS, EmbeddedProvider(), Steps())
     assert '"replicas": 2' in asked.asked[-3]
     assert asked.asked[-2:] == ["(looked)", "(waited)"]
 
 
-def test_on_a_platform_that_is_not_ours_nothing_is_put_to_sleep(asked: FakeKubectl) -> None:
+def test_nothing_is_scaled_down_on_an_existing_cluster(asked: FakeKubectl) -> None:
     asked.workloads = [_workload_of("hall", 2)]
     scheduler = hooks_for(ExistingProvider([], "")).scheduler([SHOP.name, ROOMS.name])
     scheduler.make_for(SHOP.namespace)

@@ -1,4 +1,4 @@
-"""Reference systems: which there are, which a cluster has, and what their images come from."""
+"""Example systems: how they are selected, which are deployed, and how their images are built."""
 
 from __future__ import annotations
 
@@ -37,21 +37,21 @@ def test_variants_are_put_on_top_of_the_manifests() -> None:
     assert not folder.exists()
 
 
-def test_a_profile_has_what_all_variants_say_differently(tmp_path: Path) -> None:
+def test_a_profile_merges_the_overrides_of_all_variants(tmp_path: Path) -> None:
     shop = ExampleSystem("jewelry-shop")
     assert shop.as_variant("JS-H-12").profile(tmp_path) == "jewelry-shop"
     usual, changed = load_profile(shop.name), load_profile(shop.as_variant("JS-H-05", "JS-H-14").profile(tmp_path))
     assert (changed.cluster.namespace, changed.own["served_by_header"]) == ("jewelry-shop-b", False)
     assert (changed.workloads, changed.own["drafts"]) == (usual.workloads, usual.own["drafts"])
-    restores = [one.stores["database"].restore for one in (usual, changed)]
+    restores = [loaded.stores["database"].restore for loaded in (usual, changed)]
     assert restores[1] == restores[0].model_copy(update={"namespace": "jewelry-shop-b-restore"})
 
 
-def test_only_reference_systems_are_delivered() -> None:
+def test_only_example_systems_are_deployed() -> None:
     assert systems.among(["orders", "jewelry-shop", "all", "/home/me/orders.yaml"]) == [ExampleSystem("jewelry-shop")]
 
 
-def test_a_cluster_tells_which_systems_live_in_it() -> None:
+def test_deployed_systems_are_read_from_the_cluster() -> None:
     cluster = MagicMock()
     cluster.list.return_value = [{"metadata": {"name": "rooms-b", "labels": {systems.LABEL: "two-rooms"}}}]
     assert systems.delivered(cluster) == {"two-rooms": "rooms-b"}
@@ -69,7 +69,7 @@ def test_common_images_are_archives_of_their_own(monkeypatch: pytest.MonkeyPatch
     assert system_images.archives(ExampleSystem("two-rooms", SYSTEMS).folder, Steps()) == []
 
 
-def test_an_image_is_made_anew_when_the_common_one_below_it_changes(tmp_path: Path) -> None:
+def test_an_image_is_rebuilt_when_its_common_base_changes(tmp_path: Path) -> None:
     (tmp_path / "Containerfile").write_text("# Ours.\nFROM localhost/holdfast/services:1\nCOPY app /app\n")
     made = system_images.recipe(tmp_path, {"names": ["ours:1"], "containerfile": "Containerfile"})
     assert made.base is not None
@@ -79,11 +79,13 @@ def test_an_image_is_made_anew_when_the_common_one_below_it_changes(tmp_path: Pa
     assert changed.key() != made.key()
 
 
-def test_an_archive_is_made_anew_when_an_image_gets_one_more_name(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_archive_is_rebuilt_when_an_image_gets_another_tag(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
-    one = images.Recipe(["ours:1"], "FROM scratch")
-    both = replace(one, names=["ours:1", "ours:blue"])
-    assert system_images._archive("ours", [one], Steps()) != system_images._archive("ours", [both], Steps())
+    one_tag = images.Recipe(["ours:1"], "FROM scratch")
+    two_tags = replace(one_tag, names=["ours:1", "ours:blue"])
+    assert system_images._build_archive("ours", [one_tag], Steps()) != system_images._build_archive(
+        "ours", [two_tags], Steps()
+    )
 
 
 def test_an_image_may_bring_a_program_of_the_platform() -> None:

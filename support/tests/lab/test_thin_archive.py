@@ -22,7 +22,7 @@ def sha(data):
 
 @pytest.fixture
 def archive(tmp_path):
-    layers, config = {f"{sha(one)}.tar": one for one in (b"base", b"own")}, f"{sha(b'{}')}.json"
+    layers, config = {f"{sha(content)}.tar": content for content in (b"base", b"own")}, f"{sha(b'{}')}.json"
     manifest = json.dumps([{"Config": config, "RepoTags": TAGS, "Layers": [*layers]}]).encode()
     with tarfile.open(tmp_path / "shop.tar", "w") as made:
         for name, data in {**layers, config: b"{}", "manifest.json": manifest}.items():
@@ -39,13 +39,16 @@ def store(tmp_path):
     return tmp_path / "containerd"
 
 
-def test_a_layer_that_is_there_is_named_but_not_sent(archive, store):
+def test_an_existing_layer_is_referenced_but_not_sent(archive, store):
     with for_store(archive, store) as name, tarfile.open(archive.with_name(name)) as thin:
-        files = {one.name.replace("blobs/sha256/", "sha256:"): thin.extractfile(one).read() for one in thin}
+        files = {member.name.replace("blobs/sha256/", "sha256:"): thin.extractfile(member).read() for member in thin}
     index = json.loads(files["index.json"])["manifests"]
-    assert [one["annotations"]["io.containerd.image.name"] for one in index] == TAGS
+    assert [descriptor["annotations"]["io.containerd.image.name"] for descriptor in index] == TAGS
     manifest = json.loads(files[index[0]["digest"]])
-    assert [(one["size"], files.get(one["digest"])) for one in manifest["layers"]] == [(4, None), (3, b"own")]
+    assert [(descriptor["size"], files.get(descriptor["digest"])) for descriptor in manifest["layers"]] == [
+        (4, None),
+        (3, b"own"),
+    ]
     assert files[manifest["config"]["digest"]] == b"{}"
     assert not archive.with_name(name).exists()
 
@@ -55,9 +58,9 @@ def test_an_empty_store_gets_the_archive_itself(archive, tmp_path):
         assert name == archive.name
 
 
-def test_the_whole_archive_follows_when_a_layer_was_collected_meanwhile(archive, store):
+def test_the_full_archive_is_sent_if_a_layer_was_garbage_collected(archive, store):
     machines = MagicMock()
     machines.folders.node.return_value = store.parent
     machines.podman.exec.side_effect = [CommandFailed(["ctr"], 1, "content digest sha256:ab: not found"), ""]
-    EmbeddedCluster(machines)._import(MagicMock(), ImageArchive(archive, ""))
+    EmbeddedCluster(machines)._import_archive(MagicMock(), ImageArchive(archive, ""))
     assert [call.args[1][-1].endswith("/shop.tar") for call in machines.podman.exec.call_args_list] == [False, True]

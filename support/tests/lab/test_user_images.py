@@ -13,9 +13,9 @@ from holdfast_lab.embedded import host
     ("mode", "member", "code", "words"),
     [
         (None, "", ExitCode.USAGE, "cannot be read: No such file"),
-        ("w", "etc/passwd", ExitCode.USAGE, "is no image archive"),
+        ("w", "etc/passwd", ExitCode.USAGE, "is not an uncompressed image archive"),
         ("w:gz", "manifest.json", ExitCode.USAGE, "do not compress it"),
-        ("w", "./manifest.json", ExitCode.NO_PLATFORM, "`holdfast up` starts it"),
+        ("w", "./manifest.json", ExitCode.NO_PLATFORM, "Start it with `holdfast up`"),
     ],
 )
 def test_what_cannot_be_loaded_is_refused(mode, member, code, words, tmp_path, monkeypatch, capsys):

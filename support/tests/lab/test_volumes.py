@@ -1,4 +1,4 @@
-"""The volume provisioner of a node: what it makes and removes, and what it leaves alone."""
+"""Which volumes a node's provisioner creates, removes and leaves alone."""
 
 import subprocess
 
@@ -23,7 +23,9 @@ class Node:
         if method == "POST":
             self.objects[path].append(body)
         if method == "DELETE":
-            self.objects[VOLUMES] = [one for one in self.objects[VOLUMES] if not path.endswith(one["metadata"]["name"])]
+            self.objects[VOLUMES] = [
+                volume for volume in self.objects[VOLUMES] if not path.endswith(volume["metadata"]["name"])
+            ]
         return {"items": self.objects.get(path)}
 
     def disk(self, action, folder, size=""):
@@ -70,7 +72,7 @@ def test_only_a_released_volume_is_removed_and_only_by_its_node(phase, policy, a
     assert len(node.objects[VOLUMES]) == len(node.disks) == left
 
 
-def test_a_claim_that_fails_holds_up_no_other():
+def test_a_failing_claim_does_not_block_the_others():
     node = Node(claim("a", size="1"), claim("b"))
     assert not node.reconcile()
-    assert [one["metadata"]["name"] for one in node.objects[VOLUMES]] == ["pvc-b"]
+    assert [volume["metadata"]["name"] for volume in node.objects[VOLUMES]] == ["pvc-b"]

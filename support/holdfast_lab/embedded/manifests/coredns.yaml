@@ -1,6 +1,6 @@
-# CoreDNS on every node, asked by the pods of its own node: the loss of another node is not noticed. With
-# instances that everybody asks, questions to the lost one stay without an answer until Kubernetes counts it out, and
-# a client that resolves in its event loop (Sentinel) blocks: a new Redis master was chosen after 135 s once.
+# CoreDNS runs on every node and serves only that node's pods, so losing another node does not affect DNS. With shared
+# replicas, queries to a lost one time out until Kubernetes removes its endpoint. That blocks clients that resolve names
+# in their event loop, such as Sentinel, which once took 135 s to elect a new Redis master.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: coredns, namespace: kube-system}
@@ -22,8 +22,8 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: coredns, namespace: kube-system}
 data:
-  # The second block has the names of servers beside the cluster (outside.py).
-  # The third answers every other name at once: forwarding would time out after 6 s.
+  # The second block resolves the servers outside the cluster (see outside.py).
+  # The third responds to all other queries immediately, because forwarding would time out after 6 s.
   Corefile: |
     cluster.local in-addr.arpa ip6.arpa {
         errors
@@ -68,7 +68,8 @@ spec:
           args: [-conf, /etc/coredns/Corefile]
           ports: [{containerPort: 53, protocol: UDP, name: dns}, {containerPort: 53, protocol: TCP, name: dns-tcp}]
           env: [{name: GOMAXPROCS, value: "1"}]  # see node/init.sh
-          # kubeadm's request. It is the share of a busy node, and a Sentinel answers no client while it waits for DNS.
+          # The same request as in kubeadm. It sets the CPU share on a busy node, and Sentinel blocks while it waits for
+          # DNS.
           resources: {requests: {cpu: 100m, memory: 40Mi}, limits: {memory: 170Mi}}
           readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: 2}
           livenessProbe: {httpGet: {path: /health, port: 8080}, periodSeconds: 10, timeoutSeconds: 5}

@@ -80,5 +80,5 @@ spec:
   version: v1beta1
   service: {name: metrics-server, namespace: kube-system}
   insecureSkipTLSVerify: true
-  groupPriorityMinimum: 100 # stock values of the metrics-server's own manifest
+  groupPriorityMinimum: 100 # the values in metrics-server's upstream manifest
   versionPriority: 100

@@ -1,5 +1,5 @@
-# Enforces NetworkPolicies on every node. It needs the node's own network and its nft program; the image is one
-# that every node has and that holds Python. Its table stays in the kernel when the agent is away.
+# Enforces NetworkPolicies on every node. The agent needs the host network and the node's nft program. It runs from a
+# Python image that every node has. Its nftables table stays in effect while the agent is down.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: network-policies, namespace: kube-system}
@@ -34,7 +34,7 @@ spec:
       hostNetwork: true
       hostPID: true
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 1 # nothing has to be finished
+      terminationGracePeriodSeconds: 1 # the agent has nothing to clean up
       containers:
         - name: agent
           image: localhost/holdfast/agent:1

@@ -1,4 +1,4 @@
-# kube-proxy runs beside the kubelet and uses its certificate: nodes may read what a proxy reads.
+# kube-proxy runs next to the kubelet and uses its certificate, so the nodes need kube-proxy's permissions.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {name: holdfast:kube-proxy}

@@ -43,8 +43,8 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: traefik, namespace: projectcontour}
 data:
-  # For an Ingress that asks for it, like Contour's `retry-on: connect-failure`. Traefik repeats a request only while
-  # none of it was sent, so a POST is safe, too.
+  # An Ingress can opt in to this, like Contour's `retry-on: connect-failure`. Traefik retries a request only if none of
+  # it has been sent, so this is also safe for a POST.
   middlewares.yaml: |
     http:
       middlewares:
@@ -78,8 +78,8 @@ spec:
             - --providers.kubernetesingress.allowemptyservices=true # 503 without endpoints, not 404
             - --providers.file.filename=/etc/middlewares/middlewares.yaml
             - --providers.file.watch=false
-            - --providers.providersthrottleduration=100ms # stock: 2 s in which a pod that has gone is still asked
-            # Contour's limits, so that a silent pod costs customers the same on both routes.
+            - --providers.providersthrottleduration=100ms # the default keeps routing to a deleted pod for 2 s
+            # Contour's timeouts, so that an unresponsive pod has the same effect on both install routes.
             - --serverstransport.forwardingtimeouts.dialtimeout=2s
             - --serverstransport.forwardingtimeouts.responseheadertimeout=15s
             - --global.checknewversion=false
@@ -90,7 +90,7 @@ spec:
             - {name: http, containerPort: 8080, hostPort: 80}
             - {name: https, containerPort: 8443, hostPort: 443}
           securityContext: {runAsUser: 65534, runAsGroup: 65534, runAsNonRoot: true}
-          # The request is its share of a busy node, and every customer passes here.
+          # The request sets Traefik's CPU share on a busy node, and all customer traffic passes through it.
           resources: {requests: {cpu: 100m, memory: 30Mi}}
           readinessProbe: {httpGet: {path: /ping, port: 9000}, periodSeconds: 1}
           volumeMounts: [{name: middlewares, mountPath: /etc/middlewares, readOnly: true}]

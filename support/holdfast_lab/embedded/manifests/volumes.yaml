@@ -1,4 +1,4 @@
-# Volumes on the node that the pod runs on, each with the size that was asked for (see volumes/ and node/volume.sh).
+# Provisions volumes of the requested size on the pod's node (see volumes/ and node/volume.sh).
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -40,9 +40,9 @@ spec:
       priorityClassName: system-node-critical
       tolerations: [{operator: Exists}]
       hostNetwork: true
-      hostPID: true # the node's first process tells where the node's own mounts are
+      hostPID: true # to enter the node's mount namespace through PID 1
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 1 # every step can be repeated
+      terminationGracePeriodSeconds: 1 # every operation can safely be retried
       containers:
         - name: provisioner
           image: localhost/holdfast/agent:1

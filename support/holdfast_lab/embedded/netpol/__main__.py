@@ -1,4 +1,4 @@
-"""Keeps a node's nftables rules in step with the NetworkPolicies."""
+"""Keeps a node's nftables rules in sync with the NetworkPolicies."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from .api import PATHS, Follower, State
 from .node import Nft, PodAddresses
 from .table import Ruleset, frame_mark, render
 
-_LOOK_S = 0.05  # poll interval for the node's pod addresses: less than a container needs to start
-_CHECK_S = 5.0  # interval of the check that the table still exists
-_AGAIN_S = 1.0  # seconds before the next attempt when the kernel has refused
+_POLL_INTERVAL_S = 0.05  # poll interval for the node's pod addresses: less than a container needs to start
+_TABLE_CHECK_INTERVAL_S = 5.0  # interval of the check that the table still exists
+_RETRY_DELAY_S = 1.0  # after the kernel has rejected the rules
 READY = Path("/tmp/fenced")  # noqa: S108 (the agent's own container): exists while the rules are current
 
 
@@ -23,61 +23,64 @@ class PolicyAgent:
 
     def __init__(self, node: str, state: State, addresses: PodAddresses, nft: Nft) -> None:
         self._node, self._state, self._addresses, self._nft = node, state, addresses, nft
-        self._rendered: tuple[int, dict[str, str]] | None = None
-        self._placed: Ruleset | None = None
-        self._checked = 0.0
+        self._last_inputs: tuple[int, dict[str, str]] | None = None
+        self._applied: Ruleset | None = None
+        self._last_table_check = 0.0
         self._ready = False
 
     def step(self, now: float) -> None:
-        """One reconciliation. The table is left alone until the first list of every kind has arrived."""
+        """Bring the nftables rules up to date. Does nothing until every resource kind has been listed once."""
         if not self._state.complete:
             return
-        here = self._addresses.read()
+        local_pods = self._addresses.read()
         with self._state.changed:
-            if not self._state.current and self._placed:
+            if not self._state.current and self._applied:
                 # The watch is down, so a policy may be unknown: new pods stay blocked until it is back.
-                here = {address: uid for address, uid in here.items() if address in self._placed.sending}
-            seen = (self._state.revision, here)
-            ruleset = self._placed if seen == self._rendered else None
-            ruleset = ruleset or render(self._state.cluster, self._node, here)
-        if ruleset != self._placed or self._lost(now):
+                local_pods = {address: uid for address, uid in local_pods.items() if address in self._applied.sending}
+            inputs = (self._state.revision, local_pods)
+            ruleset = self._applied if inputs == self._last_inputs else None
+            ruleset = ruleset or render(self._state.cluster, self._node, local_pods)
+        if ruleset != self._applied or self._table_is_missing(now):
             self._nft.put(ruleset)
-            self._placed = ruleset
+            self._applied = ruleset
             isolated = sum(verdict.startswith("jump") for verdict in ruleset.receiving.values())
             logging.info("%d pods, %d of them isolated, %d chains", len(ruleset.sending), isolated, len(ruleset.chains))
-        self._rendered = seen
+        self._last_inputs = inputs
         if not self._ready:
             READY.touch()
             self._ready = True
 
     def not_ready(self) -> None:
-        """Fails the readiness probe."""
+        """Make the agent's readiness probe fail."""
         READY.unlink(missing_ok=True)
         self._ready = False
 
-    def _lost(self, now: float) -> bool:
-        """Whether the table has been deleted; checked every few seconds."""
-        if now - self._checked < _CHECK_S:
+    def _table_is_missing(self, now: float) -> bool:
+        """Return whether the nftables table has been deleted. Checks every few seconds, and returns False
+        in between.
+        """
+        if now - self._last_table_check < _TABLE_CHECK_INTERVAL_S:
             return False
-        self._checked = now
+        self._last_table_check = now
         return frame_mark() not in self._nft.chains()
 
 
 def main() -> None:
+    """Watch the Kubernetes API and update this node's nftables rules, forever."""
     logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s", level=logging.INFO)
     state = State()
     for kind in PATHS:
         Follower(kind, state).start()
     agent = PolicyAgent(os.environ["NODE_NAME"], state, PodAddresses(), Nft())
-    pause = _LOOK_S
+    pause = _POLL_INTERVAL_S
     while True:
         with state.changed:
             state.changed.wait(pause)
         try:
             agent.step(time.monotonic())
-            pause = _LOOK_S
+            pause = _POLL_INTERVAL_S
         except (OSError, subprocess.SubprocessError) as error:
-            pause = _AGAIN_S
+            pause = _RETRY_DELAY_S
             agent.not_ready()
             logging.error("the nftables rules could not be applied: %s %s", error, getattr(error, "stderr", ""))
 

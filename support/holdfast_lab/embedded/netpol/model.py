@@ -9,13 +9,13 @@ from typing import Any
 
 Json = Mapping[str, Any]
 Labels = Mapping[str, str]
-_ENDED = ("Succeeded", "Failed")
+_TERMINAL_PHASES = ("Succeeded", "Failed")
 _STATIC_UID = "kubernetes.io/config.hash"  # the kubelet's uid of a static pod; its mirror pod has another
 
 
 @dataclass(frozen=True)
 class Port:
-    """A port that a pod names, so that policies can call it by the name."""
+    """A named container port, which policies can refer to by name."""
 
     name: str
     protocol: str
@@ -24,20 +24,20 @@ class Port:
 
 @dataclass(frozen=True)
 class NetworkedPod:
-    """A pod with a network of its own that has not ended."""
+    """A pod that NetworkPolicies apply to: it has not terminated, and does not use the host network."""
 
     namespace: str
     name: str
     uid: str
     node: str
-    address: str  # IPv4 as the API tells it; empty while it has none
+    address: str  # the IPv4 address in its status; empty until it has one
     labels: Labels
     ports: tuple[Port, ...]
 
 
 @dataclass
 class ClusterState:
-    """What the API tells: pods by uid, labels of namespaces by name, policies by namespace and name."""
+    """Cached API objects: pods by uid, namespace labels by name, and policies by (namespace, name)."""
 
     pods: dict[str, NetworkedPod] = field(default_factory=dict)
     namespaces: dict[str, Labels] = field(default_factory=dict)
@@ -45,43 +45,49 @@ class ClusterState:
 
 
 def read_pod(body: Json) -> NetworkedPod | None:
-    """The pod, or None when policies do not concern it: it shares its node's network, or has ended."""
+    """Parse a Pod object. Return None if policies do not apply, because it uses the host network or has terminated."""
     metadata, spec, status = body["metadata"], body["spec"], body.get("status", {})
-    if spec.get("hostNetwork") or status.get("phase") in _ENDED:
+    if spec.get("hostNetwork") or status.get("phase") in _TERMINAL_PHASES:
         return None
     containers = [*spec.get("initContainers", []), *spec["containers"]]
-    ports = [port for container in containers for port in container.get("ports", []) if port.get("name")]
+    ports: list[Json] = []
+    for container in containers:
+        ports.extend(port for port in container.get("ports", []) if port.get("name"))
     return NetworkedPod(
         namespace=metadata["namespace"],
         name=metadata["name"],
         uid=uid_of(body),
         node=spec.get("nodeName", ""),
-        address=_ipv4(status),
+        address=_ipv4_address(status),
         labels=metadata.get("labels", {}),
         ports=tuple(Port(port["name"], port.get("protocol", "TCP"), int(port["containerPort"])) for port in ports),
     )
 
 
 def uid_of(body: Json) -> str:
-    """The uid by which the node of a pod knows it."""
+    """Return the uid that the kubelet uses for a pod. For a static pod, this differs from the uid in the API."""
     metadata = body["metadata"]
     return str(metadata.get("annotations", {}).get(_STATIC_UID) or metadata["uid"])
 
 
-def _ipv4(status: Json) -> str:
-    told = [entry.get("ip", "") for entry in status.get("podIPs", [])] or [status.get("podIP", "")]
-    return next((one for one in told if one and ipaddress.ip_address(one).version == 4), "")
+def _ipv4_address(status: Json) -> str:
+    """Return the IPv4 address in a pod's status, or "" if it has none."""
+    addresses = [entry.get("ip", "") for entry in status.get("podIPs", [])] or [status.get("podIP", "")]
+    return next((address for address in addresses if address and ipaddress.ip_address(address).version == 4), "")
 
 
 def selects(selector: Json, labels: Labels) -> bool:
-    """Whether a label selector matches; an empty one matches everything. Raises ValueError for an unknown operator."""
-    wanted = selector.get("matchLabels") or {}
-    if any(labels.get(key) != value for key, value in wanted.items()):
+    """Return whether a label selector matches. An empty selector matches everything.
+
+    Raises ValueError for an unknown operator.
+    """
+    required = selector.get("matchLabels") or {}
+    if any(labels.get(key) != value for key, value in required.items()):
         return False
-    return all(_holds(expression, labels) for expression in selector.get("matchExpressions") or [])
+    return all(_expression_matches(expression, labels) for expression in selector.get("matchExpressions") or [])
 
 
-def _holds(expression: Json, labels: Labels) -> bool:
+def _expression_matches(expression: Json, labels: Labels) -> bool:
     key, values = expression["key"], expression.get("values") or []
     match expression["operator"]:
         case "In":

@@ -1,4 +1,4 @@
-"""The agent's node: which pod has which address on it, and its nftables."""
+"""Reads the pod addresses on the agent's node, and updates the node's nftables."""
 
 from __future__ import annotations
 
@@ -11,86 +11,100 @@ from typing import Any
 
 from .table import TABLE, Ruleset, frame_mark, new_frame
 
-# Where the container runtime keeps what it gave to each pod, from before the pod's first process until after its last;
-# seen from the agent, which shares the node's list of processes.
+# The container runtime's CNI results. A pod's file exists from before its first process starts until after its last one
+# exits. The agent shares the node's PID namespace, so it can read them through PID 1.
 GIVEN = Path("/proc/1/root/var/lib/cni/results")
 _NFT = ("nsenter", "--target", "1", "--mount", "--", "nft")  # the node's own program
-_STEP_NS = 1_000_000_000  # far more than the steps of any file system's clock (4 ms)
-_NFT_S = 20.0  # seconds for one transaction; it takes 0.02
+_MTIME_MARGIN_NS = 1_000_000_000  # far more than the resolution of file timestamps (4 ms)
+_NFT_TIMEOUT_S = 20.0  # a transaction usually takes 0.02 s
 
 
 class PodAddresses:
-    """Addresses that the node has given to pods. A file that has been read is not read again."""
+    """Reads the IP addresses of this node's pods from the CNI result files. Each file is read only once."""
 
     def __init__(self, folder: Path = GIVEN) -> None:
         self._folder = folder
-        self._known: dict[str, tuple[str, tuple[str, ...]] | None] = {}  # file -> uid and addresses, if about a pod
-        self._listed = -1  # the folder's last change when everything in it had been read; nanoseconds
-        self._here: dict[str, str] = {}
+        # File name -> (pod uid, addresses), or None if the file has no pod address.
+        self._results: dict[str, tuple[str, tuple[str, ...]] | None] = {}
+        self._cached_mtime_ns = -1  # the folder's mtime when it was last read completely
+        self._uids_by_address: dict[str, str] = {}
 
     def read(self) -> dict[str, str]:
-        """The uid of the pod behind each address. Twenty times a second, so nothing is done while nothing changes."""
+        """Return the pod uid for each IP address on this node.
+
+        This is called twenty times a second, so the result is cached until the folder changes.
+        """
         try:
-            changed = self._folder.stat().st_mtime_ns
-            if changed == self._listed:
-                return self._here
-            present = {path.name: path for path in self._folder.iterdir()}
+            mtime_ns = self._folder.stat().st_mtime_ns
+            if mtime_ns == self._cached_mtime_ns:
+                return self._uids_by_address
+            files = {path.name: path for path in self._folder.iterdir()}
         except FileNotFoundError:  # no pod has been started yet
-            changed, present = -1, {}
+            mtime_ns, files = -1, {}
         unread: list[str] = []
-        known = {name: entry for name, entry in self._known.items() if name in present}
-        for name in present.keys() - known.keys():
+        results = {name: entry for name, entry in self._results.items() if name in files}
+        for name in files.keys() - results.keys():
             try:
-                known[name] = _read(present[name])
-            except (OSError, ValueError):  # gone, or being written just now
+                results[name] = _read_cni_result(files[name])
+            except (OSError, ValueError):  # deleted, or still being written
                 unread.append(name)
-        self._known = known
-        # The clock of files moves in steps: what comes within one of them would not be seen as a change.
-        settled = time.time_ns() - changed > _STEP_NS
-        self._listed = changed if settled and not unread else -1
-        self._here = {address: entry[0] for entry in known.values() if entry for address in entry[1]}
-        return self._here
+        self._results = results
+        # File timestamps are coarse: a second change within the same tick would leave the mtime unchanged.
+        settled = time.time_ns() - mtime_ns > _MTIME_MARGIN_NS
+        self._cached_mtime_ns = mtime_ns if settled and not unread else -1
+        self._uids_by_address = {}
+        for entry in results.values():
+            if entry:
+                uid, addresses = entry
+                self._uids_by_address.update(dict.fromkeys(addresses, uid))
+        return self._uids_by_address
 
 
-def _read(path: Path) -> tuple[str, tuple[str, ...]] | None:
-    """Uid and addresses in one of the runtime's notes; None when it is about no pod's own address.
+def _read_cni_result(path: Path) -> tuple[str, tuple[str, ...]] | None:
+    """Return the pod uid and IP addresses in a CNI result file, or None if it has no pod address (as for loopback).
 
-    Raises OSError or ValueError while it is not whole.
+    Raises OSError or ValueError if the file is missing or incomplete.
     """
-    note = json.loads(path.read_text(encoding="utf-8"))
-    if note.get("ifName") == "lo":
+    record = json.loads(path.read_text(encoding="utf-8"))
+    if record.get("ifName") == "lo":
         return None
-    arguments = dict(note.get("cniArgs") or [])
-    addresses = tuple(str(one["address"]).partition("/")[0] for one in note.get("result", {}).get("ips", []))
+    arguments = dict(record.get("cniArgs") or [])
+    addresses = tuple(str(ip["address"]).partition("/")[0] for ip in record.get("result", {}).get("ips", []))
     uid = arguments.get("K8S_POD_UID", "")
     return (uid, addresses) if uid and addresses else None
 
 
 class Nft:
-    """Applies rulesets with nft. Raises subprocess.CalledProcessError, and then nothing has changed."""
+    """Applies rulesets with nft. A failed transaction changes nothing, and raises subprocess.CalledProcessError."""
 
     def __init__(self, program: Iterable[str] = _NFT) -> None:
         self._program = tuple(program)
 
     def put(self, ruleset: Ruleset) -> None:
-        """Creates the frame if it is missing, and switches all pods to the new rules atomically."""
-        present = self.chains()
-        if frame_mark() not in present:
-            present = []
+        """Create the base table if it is missing, and switch all pods to the new rules atomically."""
+        existing_chains = self.chains()
+        if frame_mark() not in existing_chains:
+            existing_chains = []
             self._run("-f", "-", text=new_frame())
-        self._run("-f", "-", text=ruleset.preparation(present))
-        self._run("-f", "-", text=ruleset.replacement(present))
+        self._run("-f", "-", text=ruleset.preparation(existing_chains))
+        self._run("-f", "-", text=ruleset.replacement(existing_chains))
 
     def chains(self) -> list[str]:
-        """Names of the chains in the table; empty when there is no table."""
-        listed = json.loads(self._run("-j", "list", "chains"))["nftables"]
-        chains: list[dict[str, Any]] = [entry["chain"] for entry in listed if "chain" in entry]
+        """Return the names of the chains in the agent's nftables table, or an empty list if it does not exist."""
+        entries = json.loads(self._run("-j", "list", "chains"))["nftables"]
+        chains: list[dict[str, Any]] = [entry["chain"] for entry in entries if "chain" in entry]
         return [chain["name"] for chain in chains if f"{chain['family']} {chain['table']}" == TABLE]
 
-    def _run(self, *words: str, text: str = "") -> str:
-        done = subprocess.run(
-            [*self._program, *words], input=text, capture_output=True, text=True, timeout=_NFT_S, check=False
+    def _run(self, *arguments: str, text: str = "") -> str:
+        """Run nft with `text` as its stdin, and return its output."""
+        result = subprocess.run(
+            [*self._program, *arguments],
+            input=text,
+            capture_output=True,
+            text=True,
+            timeout=_NFT_TIMEOUT_S,
+            check=False,
         )
-        if done.returncode:
-            raise subprocess.CalledProcessError(done.returncode, " ".join(words), done.stdout, done.stderr)
-        return done.stdout
+        if result.returncode:
+            raise subprocess.CalledProcessError(result.returncode, " ".join(arguments), result.stdout, result.stderr)
+        return result.stdout

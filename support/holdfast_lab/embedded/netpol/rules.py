@@ -1,7 +1,7 @@
 """Translates NetworkPolicies (networking.k8s.io/v1) into nftables matches for one pod.
 
-A pod that no policy of a direction selects is free in it. One that is selected may do what any rule of any of these
-policies permits, and nothing else.
+If no policy selects a pod for a direction (ingress or egress), all its traffic in that direction is allowed. Otherwise,
+only the traffic that matches a rule of one of those policies is allowed.
 """
 
 from __future__ import annotations
@@ -15,150 +15,184 @@ from .model import ClusterState, Json, NetworkedPod, selects
 
 Direction = Literal["Ingress", "Egress"]
 Network = ipaddress.IPv4Network
-_EVERYWHERE = ipaddress.IPv4Network("0.0.0.0/0")
+_ALL_ADDRESSES = ipaddress.IPv4Network("0.0.0.0/0")
 _PROTOCOLS = {"TCP": "tcp", "UDP": "udp", "SCTP": "sctp"}
-_SIDE = {"Ingress": ("from", "saddr"), "Egress": ("to", "daddr")}
+_PEER_FIELDS = {"Ingress": ("from", "saddr"), "Egress": ("to", "daddr")}
 
 
 @dataclass(frozen=True)
 class Rules:
-    """Reads the policies of a cluster; `addresses` are those that pods really have, by uid."""
+    """Translates a cluster's NetworkPolicies into nftables matches. `addresses` maps pod uids to their actual IPs."""
 
     cluster: ClusterState
     addresses: Mapping[str, str]
 
     def permits(self, pod: NetworkedPod, direction: Direction) -> list[str] | None:
-        """The matches of what a pod may receive or send; None when no policy of that direction selects it."""
-        policies = [policy for policy in self._policies(pod.namespace) if self._concerns(policy, pod, direction)]
+        """Return the nftables matches for the traffic that a pod may receive (Ingress) or send (Egress).
+
+        None means that no policy selects the pod, so all traffic is allowed.
+        """
+        policies = [
+            policy for policy in self._policies_in(pod.namespace) if self._policy_applies(policy, pod, direction)
+        ]
         if not policies:
             return None
-        found: dict[str, None] = {}  # a set that keeps its order
+        matches: dict[str, None] = {}  # a set that keeps its order
         for policy in policies:
             for rule in policy["spec"].get(direction.lower()) or []:
-                found |= dict.fromkeys(self._matches(rule, policy["metadata"]["namespace"], pod, direction))
-        return list(found)
+                matches |= dict.fromkeys(self._rule_matches(rule, policy["metadata"]["namespace"], pod, direction))
+        return list(matches)
 
-    def _policies(self, namespace: str) -> list[Json]:
-        return [body for (home, _), body in sorted(self.cluster.policies.items()) if home == namespace]
+    def _policies_in(self, namespace: str) -> list[Json]:
+        return [
+            body
+            for (policy_namespace, _), body in sorted(self.cluster.policies.items())
+            if policy_namespace == namespace
+        ]
 
     @staticmethod
-    def _concerns(policy: Json, pod: NetworkedPod, direction: Direction) -> bool:
+    def _policy_applies(policy: Json, pod: NetworkedPod, direction: Direction) -> bool:
         spec = policy["spec"]
-        usual = ["Ingress", "Egress"] if "egress" in spec else ["Ingress"]
-        return direction in (spec.get("policyTypes") or usual) and selects(spec.get("podSelector") or {}, pod.labels)
+        default_types = ["Ingress", "Egress"] if "egress" in spec else ["Ingress"]
+        return direction in (spec.get("policyTypes") or default_types) and selects(
+            spec.get("podSelector") or {}, pod.labels
+        )
 
-    def _matches(self, rule: Json, namespace: str, pod: NetworkedPod, direction: Direction) -> Iterator[str]:
-        word, side = _SIDE[direction]
-        peers = rule.get(word) or None  # absent or empty: all peers
+    def _rule_matches(self, rule: Json, namespace: str, pod: NetworkedPod, direction: Direction) -> Iterator[str]:
+        """Yield the nftables matches for one ingress or egress rule of a policy in `namespace`."""
+        peers_key, side = _PEER_FIELDS[direction]
+        peers = rule.get(peers_key) or None  # absent or empty: all peers
         ports = rule.get("ports") or None  # absent and empty both mean: every port of every protocol
-        where = _address_match(side, self._networks(peers, namespace))
-        if where is None:
+        address_match = _address_match(side, self._peer_networks(peers, namespace))
+        if address_match is None:
             return
         if ports is None:
-            yield where
+            yield address_match
             return
         by_number = [port for port in ports if not isinstance(port.get("port"), str)]
-        named = [port for port in ports if isinstance(port.get("port"), str)]
-        numbers = [(_protocol(port), _range(port)) for port in by_number]
-        if direction == "Ingress":  # a name means a port of the pod itself
-            numbers += [(_protocol(port), found) for port in named for found in _named(pod, port)]
-        yield from (f"{where} {match}".strip() for match in _port_matches(numbers))
+        by_name = [port for port in ports if isinstance(port.get("port"), str)]
+        port_ranges = [(_nft_protocol(port), _port_range(port)) for port in by_number]
+        if direction == "Ingress":  # a named port is one of this pod
+            for port in by_name:
+                port_ranges.extend((_nft_protocol(port), port_range) for port_range in _resolve_named_port(pod, port))
+        yield from (f"{address_match} {match}".strip() for match in _port_matches(port_ranges))
         if direction == "Egress":  # a named port is one of the destination pod
-            yield from self._named_elsewhere(named, peers, namespace)
+            yield from self._named_egress_matches(by_name, peers, namespace)
 
-    def _named_elsewhere(self, named: Iterable[Json], peers: Sequence[Json] | None, namespace: str) -> Iterator[str]:
+    def _named_egress_matches(
+        self, named_ports: Iterable[Json], peers: Sequence[Json] | None, namespace: str
+    ) -> Iterator[str]:
+        """Yield the nftables matches for an egress rule's named ports, resolving the names on each destination pod."""
         targets: dict[tuple[str, tuple[int, int]], set[Network]] = {}
-        for port in named:
-            for pod in self._pods(peers, namespace):
-                for found in _named(pod, port):
-                    targets.setdefault((_protocol(port), found), set()).add(Network(self.addresses[pod.uid]))
-        for (protocol, found), networks in sorted(targets.items()):
-            for match in _port_matches([(protocol, found)]):
+        for port in named_ports:
+            for pod in self._peer_pods(peers, namespace):
+                for port_range in _resolve_named_port(pod, port):
+                    targets.setdefault((_nft_protocol(port), port_range), set()).add(Network(self.addresses[pod.uid]))
+        for (protocol, port_range), networks in sorted(targets.items()):
+            for match in _port_matches([(protocol, port_range)]):
                 yield f"{_address_match('daddr', networks)} {match}"
 
-    def _networks(self, peers: Sequence[Json] | None, namespace: str) -> set[Network]:
+    def _peer_networks(self, peers: Sequence[Json] | None, namespace: str) -> set[Network]:
+        """Return the IP networks that a rule's peers cover. `peers=None` covers all addresses."""
         if peers is None:
-            return {_EVERYWHERE}
-        blocks = [network for peer in peers if "ipBlock" in peer for network in _block(peer["ipBlock"])]
-        return {*blocks, *(Network(self.addresses[pod.uid]) for pod in self._pods(peers, namespace))}
+            return {_ALL_ADDRESSES}
+        blocks: list[Network] = []
+        for peer in peers:
+            if "ipBlock" in peer:
+                blocks.extend(_ip_block_networks(peer["ipBlock"]))
+        return {*blocks, *(Network(self.addresses[pod.uid]) for pod in self._peer_pods(peers, namespace))}
 
-    def _pods(self, peers: Sequence[Json] | None, namespace: str) -> list[NetworkedPod]:
-        """Pods with an address that any of the peers means."""
-        known = [pod for uid, pod in sorted(self.cluster.pods.items()) if self.addresses.get(uid)]
-        return [pod for pod in known if peers is None or any(self._means(peer, pod, namespace) for peer in peers)]
+    def _peer_pods(self, peers: Sequence[Json] | None, namespace: str) -> list[NetworkedPod]:
+        """Return the pods that have an IP address and match any of a rule's peers. `peers=None` matches all pods."""
+        pods = [pod for uid, pod in sorted(self.cluster.pods.items()) if self.addresses.get(uid)]
+        return [pod for pod in pods if peers is None or any(self._peer_selects(peer, pod, namespace) for peer in peers)]
 
-    def _means(self, peer: Json, pod: NetworkedPod, namespace: str) -> bool:
-        by_pod, by_namespace = peer.get("podSelector"), peer.get("namespaceSelector")
-        if by_pod is None and by_namespace is None:  # a block of addresses, or nothing at all
+    def _peer_selects(self, peer: Json, pod: NetworkedPod, namespace: str) -> bool:
+        """Return whether a `from` or `to` entry of a policy in `namespace` selects the pod."""
+        pod_selector, namespace_selector = peer.get("podSelector"), peer.get("namespaceSelector")
+        if pod_selector is None and namespace_selector is None:  # an ipBlock, or an empty entry
             return False
-        if by_namespace is None:
-            near = pod.namespace == namespace
+        if namespace_selector is None:
+            namespace_matches = pod.namespace == namespace
         else:  # a namespace that is not known yet matches no selector
             labels = self.cluster.namespaces.get(pod.namespace)
-            near = labels is not None and selects(by_namespace, labels)
-        return near and (by_pod is None or selects(by_pod, pod.labels))
+            namespace_matches = labels is not None and selects(namespace_selector, labels)
+        return namespace_matches and (pod_selector is None or selects(pod_selector, pod.labels))
 
 
-def _block(block: Json) -> list[Network]:
-    """The networks of an ipBlock without those it excepts; none of them for IPv6, which this cluster does not have."""
-    whole = ipaddress.ip_network(block["cidr"], strict=False)
-    if not isinstance(whole, Network):
+def _ip_block_networks(block: Json) -> list[Network]:
+    """Return the networks of an ipBlock, minus its `except` ranges. IPv6 is ignored: this cluster has none."""
+    cidr = ipaddress.ip_network(block["cidr"], strict=False)
+    if not isinstance(cidr, Network):
         return []
-    left = [whole]
+    networks = [cidr]
     for text in block.get("except") or []:
-        hole = Network(text, strict=False)
-        left = [part for network in left for part in _without(network, hole)]
-    return left
+        excluded = Network(text, strict=False)
+        remaining: list[Network] = []
+        for network in networks:
+            remaining.extend(_subtract_network(network, excluded))
+        networks = remaining
+    return networks
 
 
-def _without(network: Network, hole: Network) -> list[Network]:
-    if network.subnet_of(hole):
+def _subtract_network(network: Network, excluded: Network) -> list[Network]:
+    if network.subnet_of(excluded):
         return []
-    return list(network.address_exclude(hole)) if hole.subnet_of(network) else [network]
+    return list(network.address_exclude(excluded)) if excluded.subnet_of(network) else [network]
 
 
 def _address_match(side: str, networks: Iterable[Network]) -> str | None:
-    """The match of addresses: empty for all of them, None for none at all."""
+    """Return the nftables match for these networks: "" if they cover every address, None if there are none.
+
+    `side` is "saddr" or "daddr".
+    """
     merged = list(ipaddress.collapse_addresses(networks))
     if not merged:
         return None
-    if merged == [_EVERYWHERE]:
+    if merged == [_ALL_ADDRESSES]:
         return ""
-    return f"ip {side} {{ {', '.join(map(_short, merged))} }}"
+    return f"ip {side} {{ {', '.join(map(_format_network, merged))} }}"
 
 
-def _short(network: Network) -> str:
+def _format_network(network: Network) -> str:
+    """Format a network in CIDR notation, or as a plain address if it is a /32."""
     return str(network.network_address) if network.prefixlen == network.max_prefixlen else str(network)
 
 
-def _protocol(port: Json) -> str:
+def _nft_protocol(port: Json) -> str:
     return _PROTOCOLS[port.get("protocol") or "TCP"]
 
 
-def _range(port: Json) -> tuple[int, int]:
-    """First and last port; (0, 65535) when a rule names the protocol only."""
+def _port_range(port: Json) -> tuple[int, int]:
+    """Return the first and last port of a policy's port entry, or (0, 65535) if it only gives a protocol."""
     if port.get("port") is None:
         return 0, 65535
     return int(port["port"]), int(port.get("endPort") or port["port"])
 
 
-def _named(pod: NetworkedPod, port: Json) -> list[tuple[int, int]]:
+def _resolve_named_port(pod: NetworkedPod, port: Json) -> list[tuple[int, int]]:
+    """Return the pod's ports that match a policy's named port, each as a (first, last) range of one port."""
     wanted = port["port"], port.get("protocol") or "TCP"
-    return [(known.number, known.number) for known in pod.ports if (known.name, known.protocol) == wanted]
+    return [
+        (declared.number, declared.number) for declared in pod.ports if (declared.name, declared.protocol) == wanted
+    ]
 
 
-def _port_matches(numbers: Iterable[tuple[str, tuple[int, int]]]) -> Iterator[str]:
-    """One match per protocol; ranges that touch are one, because a set of nftables takes no two that overlap."""
+def _port_matches(port_ranges: Iterable[tuple[str, tuple[int, int]]]) -> Iterator[str]:
+    """Yield one nftables match per protocol, given (protocol, (first port, last port)) pairs.
+
+    Adjacent and overlapping ranges are merged, because an nftables set rejects overlaps.
+    """
     by_protocol: dict[str, list[tuple[int, int]]] = {}
-    for protocol, found in sorted(set(numbers)):
+    for protocol, port_range in sorted(set(port_ranges)):
         ranges = by_protocol.setdefault(protocol, [])
-        if ranges and found[0] <= ranges[-1][1] + 1:
-            ranges[-1] = ranges[-1][0], max(ranges[-1][1], found[1])
+        if ranges and port_range[0] <= ranges[-1][1] + 1:
+            ranges[-1] = ranges[-1][0], max(ranges[-1][1], port_range[1])
         else:
-            ranges.append(found)
+            ranges.append(port_range)
     for protocol, ranges in by_protocol.items():
         if ranges == [(0, 65535)]:
             yield f"meta l4proto {protocol}"
         else:
-            told = [str(first) if first == last else f"{first}-{last}" for first, last in ranges]
-            yield f"{protocol} dport {{ {', '.join(told)} }}"
+            elements = [str(first) if first == last else f"{first}-{last}" for first, last in ranges]
+            yield f"{protocol} dport {{ {', '.join(elements)} }}"

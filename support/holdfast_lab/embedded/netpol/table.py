@@ -1,4 +1,4 @@
-"""The nftables table: a fixed frame, and per-pod chains that follow the NetworkPolicies.
+"""Builds the nftables table: a fixed base, and per-pod chains generated from the NetworkPolicies.
 
 Anything not permitted is dropped, including traffic from or to an address of no known pod.
 
@@ -59,74 +59,84 @@ table {TABLE} {{
     }}
 }}
 """
-_DIGITS = 12  # hexadecimal digits of a chain's name: 48 bits tell a few hundred chains apart
-_LED = {"sending": "sends_", "receiving": "receives_"}  # map -> beginning of the chains to which it leads
+_DIGEST_LENGTH = 12  # hex digits in a chain's name; 48 bits are enough to distinguish a few hundred chains
+_CHAIN_PREFIXES = {
+    "sending": "sends_",
+    "receiving": "receives_",
+}  # verdict map -> name prefix of the chains that it jumps to
 
 
 @dataclass(frozen=True)
 class Ruleset:
-    """What the pods of one node may do: verdicts by address, and the chains that they lead to."""
+    """The nftables rules for one node: a verdict for each pod address, and the chains that the verdicts jump to."""
 
     sending: Mapping[str, str] = field(default_factory=dict)
     receiving: Mapping[str, str] = field(default_factory=dict)
     chains: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # name -> rules
 
-    def preparation(self, present: Collection[str]) -> str:
-        """The commands that add chains to the frame, of which those in `present` are there already."""
+    def preparation(self, existing_chains: Collection[str]) -> str:
+        """Return the nft commands for the first step of an update: add the chains that do not exist yet."""
         lines = []
-        for name in sorted(set(self.chains) - set(present)):
+        for name in sorted(set(self.chains) - set(existing_chains)):
             lines.append(f"add chain {TABLE} {name}")
             lines += [f"add rule {TABLE} {name} {rule}" for rule in self.chains[name]]
-        return _commands(lines)
+        return _join_lines(lines)
 
-    def replacement(self, present: Collection[str]) -> str:
-        """The commands that switch every pod to its new chain and delete unused chains."""
-        lines = [*_lead("sending", self.sending, present), *_lead("receiving", self.receiving, present)]
-        left = {name for name in present if name.startswith(("from_", "to_"))} - set(self.chains)
-        return _commands([*lines, *(f"delete chain {TABLE} {name}" for name in sorted(left))])
+    def replacement(self, existing_chains: Collection[str]) -> str:
+        """Return the nft commands for the second step of an update: switch pods to their new chains, delete
+        the old.
+        """
+        lines = [
+            *_update_verdict_map("sending", self.sending, existing_chains),
+            *_update_verdict_map("receiving", self.receiving, existing_chains),
+        ]
+        unused = {name for name in existing_chains if name.startswith(("from_", "to_"))} - set(self.chains)
+        return _join_lines([*lines, *(f"delete chain {TABLE} {name}" for name in sorted(unused))])
 
 
-def _lead(name: str, verdicts: Mapping[str, str], present: Collection[str]) -> Iterable[str]:
-    led = _LED[name]
-    there = {chain.removeprefix(led) for chain in present if chain.startswith(led)}
-    for address in sorted(there | set(verdicts)):
-        chain, element = f"{TABLE} {led}{address}", f"{TABLE} {name} {{ {address} : jump {led}{address} }}"
+def _update_verdict_map(map_name: str, verdicts: Mapping[str, str], existing_chains: Collection[str]) -> Iterable[str]:
+    """Yield the nft commands that update a verdict map so that each pod address leads to its verdict."""
+    prefix = _CHAIN_PREFIXES[map_name]
+    existing_addresses = {chain.removeprefix(prefix) for chain in existing_chains if chain.startswith(prefix)}
+    for address in sorted(existing_addresses | set(verdicts)):
+        chain, element = f"{TABLE} {prefix}{address}", f"{TABLE} {map_name} {{ {address} : jump {prefix}{address} }}"
         if address not in verdicts:
             yield from (f"delete element {element}", f"delete chain {chain}")
             continue
-        yield f"{'flush' if address in there else 'add'} chain {chain}"
-        if name == "sending":  # a pod always reaches itself
+        action = "flush" if address in existing_addresses else "add"
+        yield f"{action} chain {chain}"
+        if map_name == "sending":  # a pod always reaches itself
             yield f"add rule {chain} ip daddr {address} accept"
         yield f"add rule {chain} {verdicts[address]}"
-        if address not in there:
+        if address not in existing_addresses:
             yield f"add element {element}"
 
 
-def _commands(lines: Iterable[str]) -> str:
+def _join_lines(lines: Iterable[str]) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
 def frame_mark() -> str:
-    """Name of an empty chain by which a frame of this very text is known."""
+    """Return the name of the empty marker chain that identifies this version of the base table."""
     return f"frame_{_digest([FRAME])}"
 
 
 def new_frame() -> str:
-    """The commands that replace the table with an empty frame, which drops all pod traffic."""
+    """Return the nft commands that recreate the base table without any pod rules, so that it drops all pod traffic."""
     return f"add table {TABLE}\ndelete table {TABLE}\n{FRAME}add chain {TABLE} {frame_mark()}\n"
 
 
-def render(cluster: ClusterState, node: str, here: Mapping[str, str]) -> Ruleset:
-    """The rules for the pods of one node; `here` maps each address on it to a pod uid.
+def render(cluster: ClusterState, node: str, local_pods: Mapping[str, str]) -> Ruleset:
+    """Build the nftables rules for the pods of one node. `local_pods` maps each IP address on it to a pod uid.
 
-    A pod that the API does not know, or whose address it also gives to another pod, stays blocked: other nodes would
-    mistake the one for the other.
+    A pod stays blocked if the API does not list it yet, or lists another pod with the same address. Other nodes would
+    confuse the two pods.
     """
-    rules = Rules(cluster, _addresses(cluster, node, here))
+    rules = Rules(cluster, _pod_addresses(cluster, node, local_pods))
     sending: dict[str, str] = {}
     receiving: dict[str, str] = {}
     chains: dict[str, tuple[str, ...]] = {}
-    for address, uid in sorted(here.items()):
+    for address, uid in sorted(local_pods.items()):
         pod = cluster.pods.get(uid)
         if pod is None or _claimed_by_another(cluster, pod, node, address):
             continue
@@ -135,18 +145,20 @@ def render(cluster: ClusterState, node: str, here: Mapping[str, str]) -> Ruleset
     return Ruleset(sending, receiving, chains)
 
 
-def _addresses(cluster: ClusterState, node: str, here: Mapping[str, str]) -> dict[str, str]:
-    """Addresses by uid: of the node's own pods as the node knows them, of all others as the API tells."""
-    elsewhere = {uid: pod.address for uid, pod in cluster.pods.items() if pod.node != node and pod.address}
-    return elsewhere | {uid: address for address, uid in here.items() if uid in cluster.pods}
+def _pod_addresses(cluster: ClusterState, node: str, local_pods: Mapping[str, str]) -> dict[str, str]:
+    """Return each pod's IP address by uid: from `local_pods` for pods on this node, and from the API for the rest."""
+    remote = {uid: pod.address for uid, pod in cluster.pods.items() if pod.node != node and pod.address}
+    return remote | {uid: address for address, uid in local_pods.items() if uid in cluster.pods}
 
 
-def _claimed_by_another(cluster: ClusterState, own: NetworkedPod, node: str, address: str) -> bool:
-    others: Iterable[NetworkedPod] = (pod for pod in cluster.pods.values() if pod.uid != own.uid and pod.node == node)
+def _claimed_by_another(cluster: ClusterState, owner: NetworkedPod, node: str, address: str) -> bool:
+    """Return whether the API lists this IP address for a pod on the node other than `owner`."""
+    others: Iterable[NetworkedPod] = (pod for pod in cluster.pods.values() if pod.uid != owner.uid and pod.node == node)
     return any(pod.address == address for pod in others)
 
 
 def _verdict(rules: Rules, pod: NetworkedPod, direction: Direction, chains: dict[str, tuple[str, ...]]) -> str:
+    """Return the nftables verdict for a pod's traffic in one direction, adding any chain that it needs to `chains`."""
     # Permitted egress must also pass the receiver's ingress rules.
     permitted, prefix = ("goto landed", "from") if direction == "Egress" else ("accept", "to")
     matches = rules.permits(pod, direction)
@@ -159,4 +171,4 @@ def _verdict(rules: Rules, pod: NetworkedPod, direction: Direction, chains: dict
 
 
 def _digest(lines: Iterable[str]) -> str:
-    return hashlib.sha256("\n".join(lines).encode()).hexdigest()[:_DIGITS]
+    return hashlib.sha256("\n".join(lines).encode()).hexdigest()[:_DIGEST_LENGTH]

@@ -1,1 +1,1 @@
-"""The volume provisioner of a node. Standard library only: it runs in a pod, beside the code of `netpol`."""
+"""The volume provisioner that runs in a pod on each node. It imports only the standard library and `netpol`."""

@@ -10,12 +10,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-NAME = "holdfast.dev/local"  # as the StorageClass calls its provisioner
+NAME = "holdfast.dev/local"  # the `provisioner` of the StorageClass
 CLAIMS, VOLUMES = "/api/v1/persistentvolumeclaims", "/api/v1/persistentvolumes"
 _FOLDER = "/opt/local-path-provisioner"  # on the node's disk, see nodes.py
-_NODE = "volume.kubernetes.io/selected-node"  # set by the scheduler on a claim, and by us on its volume
-_ASKED_OF = "volume.kubernetes.io/storage-provisioner"
-_MADE_BY = "pv.kubernetes.io/provisioned-by"  # tells Kubernetes to leave the removal to us
+_SELECTED_NODE = "volume.kubernetes.io/selected-node"  # set by the scheduler on a claim, and by us on its volume
+_REQUESTED_PROVISIONER = "volume.kubernetes.io/storage-provisioner"
+_PROVISIONED_BY = "pv.kubernetes.io/provisioned-by"  # tells Kubernetes to leave the removal to us
 _UNITS: dict[str, float] = {
     "": 1,
     "m": 0.001,
@@ -26,77 +26,99 @@ Object = dict[str, Any]
 
 
 def size_in_bytes(quantity: str) -> int:
-    """A Kubernetes quantity such as `1Gi`, `500M` or `1e9`."""
+    """Convert a Kubernetes quantity such as `1Gi`, `500M` or `1e9` to bytes."""
     number, unit = re.findall(r"^([\d.]+(?:[eE][-+]?\d+)?)(.*)$", quantity)[0]
     return math.ceil(float(number) * _UNITS[unit])
 
 
-def on_node(*words: str) -> None:
-    """Run node/volume.sh among the mounts of the node, whose first process is that of this pod, too."""
+def on_node(*arguments: str) -> None:
+    """Run node/volume.sh in the node's mount namespace. The pod uses hostPID, so PID 1 is the node's init process."""
     script = ["nsenter", "--target", "1", "--mount", "--", "/opt/holdfast/volume.sh"]
-    subprocess.run([*script, *words], check=True, capture_output=True, timeout=60)
+    subprocess.run([*script, *arguments], check=True, capture_output=True, timeout=60)
 
 
 @dataclass(frozen=True)
 class Provisioner:
-    """Every step can be repeated: the disk is made before its object, and removed before it."""
+    """Creates and deletes the local PersistentVolumes of one node.
+
+    Every step can be retried, because the disk is both created and removed before its PersistentVolume is.
+    """
 
     node: str
-    call: Callable[..., Any]  # method, path and body of a request to the API server -> its answer
+    call: Callable[..., Any]  # sends an API request: (method, path, body) -> parsed response
     disk: Callable[..., None] = on_node
 
     def reconcile(self) -> bool:
-        """Do what is due; whether all of it succeeded. One claim that fails holds up no other."""
-        volumes = {one["metadata"]["name"]: one for one in self.call("GET", VOLUMES)["items"]}
+        """Create volumes for pending claims, and delete released volumes. Return whether everything succeeded.
+
+        A disk operation that fails does not block the others.
+        """
+        volumes = {volume["metadata"]["name"]: volume for volume in self.call("GET", VOLUMES)["items"]}
         claims = self.call("GET", CLAIMS)["items"]
-        due: list[tuple[Callable[[Object], None], Object]] = []
-        due += [(self._make, one) for one in claims if self._waits(one) and _volume_name(one) not in volumes]
-        due += [(self._remove, one) for one in volumes.values() if self._is_released(one)]
+        tasks: list[tuple[Callable[[Object], None], Object]] = []
+        for claim in claims:
+            if self._is_pending(claim) and _volume_name(claim) not in volumes:
+                tasks.append((self._create_volume, claim))
+        for volume in volumes.values():
+            if self._is_released(volume):
+                tasks.append((self._delete_volume, volume))
         failed = 0
-        for action, subject in due:
+        for action, resource in tasks:
             try:
-                action(subject)
+                action(resource)
             except subprocess.SubprocessError as error:
-                logging.error("%s: %s %s", subject["metadata"]["name"], error, getattr(error, "stderr", ""))
+                logging.error("%s: %s %s", resource["metadata"]["name"], error, getattr(error, "stderr", ""))
                 failed += 1
         return not failed
 
-    def _is_ours(self, one: Object, key: str) -> bool:
-        notes = one["metadata"].get("annotations", {})
-        return bool(notes.get(key) == NAME and notes.get(_NODE) == self.node)
+    def _is_responsible_for(self, resource: Object, key: str) -> bool:
+        """Return whether a claim or volume is assigned to this node, and names this provisioner in
+        annotation `key`.
+        """
+        annotations = resource["metadata"].get("annotations", {})
+        return bool(annotations.get(key) == NAME and annotations.get(_SELECTED_NODE) == self.node)
 
-    def _waits(self, claim: Object) -> bool:
-        wanted = not claim["spec"].get("volumeName") and "deletionTimestamp" not in claim["metadata"]
-        return wanted and self._is_ours(claim, _ASKED_OF)
+    def _is_pending(self, claim: Object) -> bool:
+        """Return whether a claim is waiting for this provisioner to create its volume."""
+        unbound = not claim["spec"].get("volumeName") and "deletionTimestamp" not in claim["metadata"]
+        return unbound and self._is_responsible_for(claim, _REQUESTED_PROVISIONER)
 
     def _is_released(self, volume: Object) -> bool:
+        """Return whether a volume is this provisioner's, is Released, and has the reclaim policy Delete."""
         released = volume.get("status", {}).get("phase") == "Released"
         return (
-            released and volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete" and self._is_ours(volume, _MADE_BY)
+            released
+            and volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete"
+            and self._is_responsible_for(volume, _PROVISIONED_BY)
         )
 
-    def _make(self, claim: Object) -> None:
+    def _create_volume(self, claim: Object) -> None:
         metadata, size = claim["metadata"], claim["spec"]["resources"]["requests"]["storage"]
         folder = f"{_FOLDER}/{_volume_name(claim)}_{metadata['namespace']}_{metadata['name']}"
         self.disk("make", folder, str(size_in_bytes(size)))
-        here = {"key": "kubernetes.io/hostname", "operator": "In", "values": [self.node]}
+        on_this_node = {"key": "kubernetes.io/hostname", "operator": "In", "values": [self.node]}
         spec = {
             "accessModes": claim["spec"]["accessModes"],
             "capacity": {"storage": size},
             "claimRef": {key: metadata[key] for key in ("namespace", "name", "uid")},
             "hostPath": {"path": folder, "type": "Directory"},
-            "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [here]}]}},
+            "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [on_this_node]}]}},
             "persistentVolumeReclaimPolicy": "Delete",
             "storageClassName": claim["spec"]["storageClassName"],
         }
-        own = {"name": _volume_name(claim), "annotations": {_MADE_BY: NAME, _NODE: self.node}}
-        self.call("POST", VOLUMES, {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": own, "spec": spec})
-        logging.info("made %s", folder)
+        volume_metadata = {
+            "name": _volume_name(claim),
+            "annotations": {_PROVISIONED_BY: NAME, _SELECTED_NODE: self.node},
+        }
+        self.call(
+            "POST", VOLUMES, {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": volume_metadata, "spec": spec}
+        )
+        logging.info("created volume %s", folder)
 
-    def _remove(self, volume: Object) -> None:
+    def _delete_volume(self, volume: Object) -> None:
         self.disk("remove", volume["spec"]["hostPath"]["path"])
         self.call("DELETE", f"{VOLUMES}/{volume['metadata']['name']}")
-        logging.info("removed %s", volume["spec"]["hostPath"]["path"])
+        logging.info("removed volume %s", volume["spec"]["hostPath"]["path"])
 
 
 def _volume_name(claim: Object) -> str:
