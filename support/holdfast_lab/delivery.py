@@ -61,7 +61,9 @@ def deliver_all(systems: Collection[ExampleSystem], platform: LabProvider, steps
     put_to_sleep([setup for setup in named(ALL, SETUPS) if setup not in systems], platform, steps)
     # Check in parallel: usually everything is up to date, and each check calls kubectl several times.
     with ThreadPoolExecutor() as pool:
-        checks = [(deployer.system, pool.submit(deployer.is_well)) for deployer in _create_deployers(systems, platform)]
+        checks = [
+            (deployer.system, pool.submit(deployer.is_up_to_date)) for deployer in _create_deployers(systems, platform)
+        ]
     for system, up_to_date in checks:
         if up_to_date.result():
             steps.say(f" ok {system.name} is running")
@@ -188,8 +190,8 @@ class _Deployer(Deployed):
             restore_sizes(self.platform)
             self.remove()
         scaled_up = _scale_up([self])  # before checking readiness, because 0 of 0 replicas would count as ready
-        if self.as_delivered():
-            if scaled_up or self.comes_back_by_itself():
+        if self.manifests_unchanged():
+            if scaled_up or self.is_recovering_from_power_cut():
                 with steps.step(f"waiting until {self.system.name} is ready again", usually_s=RETURN_S):
                     self.wait()
             if not self.not_ready():
@@ -199,7 +201,7 @@ class _Deployer(Deployed):
             self.apply()
             self.wait()
 
-    def is_well(self) -> bool:
+    def is_up_to_date(self) -> bool:
         """Return whether the system is deployed, up to date and ready. Does not change the cluster."""
         annotations = self._namespace_annotations()
         if STAMP not in annotations or self._reason_to_recreate(annotations) or self.not_ready(require_scaled_up=True):
@@ -248,12 +250,12 @@ class _Deployer(Deployed):
         """Render the system's kustomization and return the Kubernetes objects."""
         return manifests.rendered(self.system, self._kubectl)
 
-    def as_delivered(self) -> bool:
+    def manifests_unchanged(self) -> bool:
         """Return whether the manifests are unchanged since they were last applied."""
         applied_digest = self._namespace_annotations().get(STAMP)
         return applied_digest is not None and applied_digest == self._manifests_digest(self.rendered())
 
-    def comes_back_by_itself(self) -> bool:
+    def is_recovering_from_power_cut(self) -> bool:
         """Return whether the system is probably still restarting after a node was recently powered on.
 
         That is the case if all its workloads exist, but some are not ready.

@@ -101,7 +101,7 @@ def test_a_system_that_is_restarting_is_awaited_and_not_redeployed(
     since = time.time() - powered_s_ago
     platform.nodes.return_value = [NodeState("holdfast-2", powered=True, detail="", since=since)]
     monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: complaints)
-    assert delivery._Deployer(SHOP, platform).comes_back_by_itself() is by_itself
+    assert delivery._Deployer(SHOP, platform).is_recovering_from_power_cut() is by_itself
 
 
 def test_no_restart_is_awaited_if_the_power_on_times_are_unknown(
@@ -110,38 +110,38 @@ def test_no_restart_is_awaited_if_the_power_on_times_are_unknown(
     platform = MagicMock()
     platform.nodes.return_value = [NodeState("moon", powered=True, detail="")]
     monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: ["django has 1 of 3 replicas ready"])
-    assert not delivery._Deployer(SHOP, platform).comes_back_by_itself()
+    assert not delivery._Deployer(SHOP, platform).is_recovering_from_power_cut()
 
 
 class FakeKubectl:
-    """Remembers what it was asked; there is one namespace, and it carries the annotations given."""
+    """Records kubectl commands, and simulates one namespace with the given annotations."""
 
     def __init__(self, **annotations: str) -> None:
-        self.asked: list[str] = []
+        self.calls: list[str] = []
         self.annotations = annotations
         self.namespace: dict[str, Any] = {"name": "jewelry-shop", "labels": {LABEL: "jewelry-shop"}}
         self.workloads: list[dict[str, Any]] = []
         self.failing = ""
-        self.stdin = ""  # the last
+        self.stdin = ""  # the most recent input
 
     def __call__(self, _: object, arguments: list[str], *, stdin: str | None = None, **__: object) -> str:
-        words = " ".join(arguments)
-        self.asked.append(words)
+        command_line = " ".join(arguments)
+        self.calls.append(command_line)
         self.stdin = stdin or self.stdin
-        if self.failing and self.failing in words:
+        if self.failing and self.failing in command_line:
             raise CommandFailed(["kubectl"], 1, "it does not want to")
-        if "get namespaces" in words:
+        if "get namespaces" in command_line:
             return json.dumps({"items": [{"metadata": {**self.namespace, "annotations": self.annotations}}]})
-        if "get deployments,statefulsets" in words:
+        if "get deployments,statefulsets" in command_line:
             return json.dumps({"items": self.workloads})
-        if "get pods" in words:
+        if "get pods" in command_line:
             return json.dumps({"items": [{"metadata": {"name": f"{app}-1", "labels": {"app": app}}} for app in PODS]})
         settings = {"data": {"bootstrap.yml": "bootstrap: {dcs: {ttl: 20}}"}}
-        return json.dumps(settings) if "get configmap " in words else '{"items": []}'
+        return json.dumps(settings) if "get configmap " in command_line else '{"items": []}'
 
 
 @pytest.fixture
-def asked(monkeypatch: pytest.MonkeyPatch) -> FakeKubectl:
+def fake_kubectl(monkeypatch: pytest.MonkeyPatch) -> FakeKubectl:
     fake = FakeKubectl()
     monkeypatch.setattr(kubectl, "run", fake)
     monkeypatch.setattr(system_images, "archives", lambda *_: [ImageArchive(SHOP.folder / "x.tar", "build-2")])
@@ -152,18 +152,20 @@ def _deployer() -> delivery._Deployer:
     return delivery._Deployer(SHOP, EmbeddedProvider())
 
 
-def test_a_system_is_recreated_after_an_interrupted_proof(asked: FakeKubectl) -> None:
-    asked.annotations = {delivery.MARK: "JS-S-28"}
+def test_a_system_is_recreated_after_an_interrupted_proof(fake_kubectl: FakeKubectl) -> None:
+    fake_kubectl.annotations = {delivery.MARK: "JS-S-28"}
     assert "JS-S-28" in _deployer()._reason_to_recreate()
 
 
-def test_a_system_with_images_from_another_build_is_recreated(asked: FakeKubectl) -> None:
-    asked.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-1"}
+def test_a_system_with_images_from_another_build_is_recreated(fake_kubectl: FakeKubectl) -> None:
+    fake_kubectl.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-1"}
     assert _deployer()._reason_to_recreate() == "is running images from a different build"
 
 
-def test_a_system_from_this_build_is_repaired_in_place(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-2"}
+def test_a_system_from_this_build_is_repaired_in_place(
+    fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fake_kubectl.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-2"}
     assert _deployer()._reason_to_recreate() == "has a missing or expiring certificate"
     made = secret_values.missing(SHOP.secrets, {}, SHOP.namespace)
     monkeypatch.setattr(delivery._Deployer, "_read_secrets", lambda _: made)
@@ -185,8 +187,8 @@ def test_the_restore_namespace_is_removed_with_its_system(monkeypatch: pytest.Mo
         ownership.refuse_foreign_namespace([own, theirs | {"name": made["name"]}], SHOP)
 
 
-def test_a_kubectl_failure_raises_a_refusal_with_its_output(asked: FakeKubectl) -> None:
-    asked.failing = "delete namespace"
+def test_a_kubectl_failure_raises_a_refusal_with_its_output(fake_kubectl: FakeKubectl) -> None:
+    fake_kubectl.failing = "delete namespace"
     with pytest.raises(Refusal, match="it does not want to"):
         _deployer().remove()
 
@@ -196,13 +198,13 @@ def _broken(kind: str, *steps: dict[str, Any]) -> sabotage.Sabotage:
 
 
 @pytest.fixture
-def saboteur(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> sabotage.Saboteur:
-    monkeypatch.setattr(delivery, "deliver", lambda *_, **__: asked.asked.append("(delivered)"))
+def saboteur(fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> sabotage.Saboteur:
+    monkeypatch.setattr(delivery, "deliver", lambda *_, **__: fake_kubectl.calls.append("(delivered)"))
     return sabotage.Saboteur(SHOP, EmbeddedProvider(), Steps())
 
 
 def test_several_variants_are_deployed_and_applied_together(
-    asked: FakeKubectl, saboteur: sabotage.Saboteur, monkeypatch: pytest.MonkeyPatch
+    fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     delivered: list[tuple[ExampleSystem, str]] = []
     monkeypatch.setattr(delivery, "deliver", lambda system, *_, broken="": delivered.append((system, broken)))
@@ -210,49 +212,55 @@ def test_several_variants_are_deployed_and_applied_together(
     both = sabotage.together([known["JS-H-04"], known["JS-H-05"], known["JS-H-12"]])
     saboteur.apply(both)
     assert delivered == [(SHOP.as_variant("JS-H-05", "JS-H-12"), "JS-H-04+JS-H-05+JS-H-12")]
-    changes = [words for words in asked.asked if " patch " in words or " restart " in words]
+    changes = [
+        command_line for command_line in fake_kubectl.calls if " patch " in command_line or " restart " in command_line
+    ]
     assert len(changes) == 4
-    assert all(words.startswith("--namespace jewelry-shop-b ") for words in changes), "there it lives now"
-    asked.asked.clear()
+    assert all(command_line.startswith("--namespace jewelry-shop-b ") for command_line in changes), "there it lives now"
+    fake_kubectl.calls.clear()
     saboteur.remove(both)
-    assert any("delete namespace jewelry-shop" in words for words in asked.asked)
+    assert any("delete namespace jewelry-shop" in command_line for command_line in fake_kubectl.calls)
 
 
 def test_a_script_is_piped_to_a_command_in_a_pod_with_a_timeout(
-    asked: FakeKubectl, saboteur: sabotage.Saboteur
+    fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur
 ) -> None:
     saboteur.apply(sabotage.catalogue(SHOP)["JS-H-02"])
-    (words,) = [words for words in asked.asked if " exec " in words]
-    assert words.endswith("exec -i -c sentinel statefulset/redis-sentinel -- timeout 180 bash -s redis-1")
-    assert "SENTINEL" in asked.stdin
+    (command_line,) = [command_line for command_line in fake_kubectl.calls if " exec " in command_line]
+    assert command_line.endswith("exec -i -c sentinel statefulset/redis-sentinel -- timeout 180 bash -s redis-1")
+    assert "SENTINEL" in fake_kubectl.stdin
 
 
 def test_the_namespace_is_annotated_before_a_sabotage_is_applied(
-    asked: FakeKubectl, saboteur: sabotage.Saboteur
+    fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur
 ) -> None:
     saboteur.apply(_broken("switch", {"switch": "keep_stock"}))
-    assert "annotate" in asked.asked[0]
-    assert "JS-S-99" in asked.asked[0]
-    assert any("keep_stock" in words for words in asked.asked)
-    assert [words for words in asked.asked if "rollout restart" in words]
+    assert "annotate" in fake_kubectl.calls[0]
+    assert "JS-S-99" in fake_kubectl.calls[0]
+    assert any("keep_stock" in command_line for command_line in fake_kubectl.calls)
+    assert [command_line for command_line in fake_kubectl.calls if "rollout restart" in command_line]
 
 
-def test_a_switch_is_turned_off_again(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_a_switch_is_turned_off_again(fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     saboteur.remove(_broken("switch", {"switch": "keep_stock"}))
-    assert any('"SHOP_SWITCH": ""' in words for words in asked.asked)
-    assert not any("delete namespace" in words for words in asked.asked)
+    assert any('"SHOP_SWITCH": ""' in command_line for command_line in fake_kubectl.calls)
+    assert not any("delete namespace" in command_line for command_line in fake_kubectl.calls)
 
 
-def test_reverting_restores_a_setting(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_reverting_restores_a_setting(fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     changed = _broken("live", {"settings": {"UNKNOWN_BEFORE": "1"}})
     saboteur.apply(changed)
     saboteur.remove(changed)
-    patches = [words.partition("--patch=")[2] for words in asked.asked if " patch " in words]
+    patches = [
+        command_line.partition("--patch=")[2] for command_line in fake_kubectl.calls if " patch " in command_line
+    ]
     assert patches == ['{"data": {"UNKNOWN_BEFORE": "1"}}', '{"data": {"UNKNOWN_BEFORE": null}}']
-    assert not any("delete namespace" in words for words in asked.asked)
+    assert not any("delete namespace" in command_line for command_line in fake_kubectl.calls)
 
 
-def test_reverting_restores_the_deployed_database_settings(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_reverting_restores_the_deployed_database_settings(
+    fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur
+) -> None:
     assert saboteur._original_database_config({"database_config": {"ttl": 80, "pause": True}}) == {
         "ttl": 20,
         "pause": None,
@@ -263,20 +271,22 @@ def test_reverting_restores_the_deployed_database_settings(asked: FakeKubectl, s
     }
 
 
-def test_reverting_deletes_created_objects(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_reverting_deletes_created_objects(fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     changed = _broken("live", {"create": {"kind": "PodDisruptionBudget", "metadata": {"name": "strict"}}})
     saboteur.apply(changed)
-    assert asked.asked[-1].endswith("--namespace jewelry-shop create -f -")
-    created, asked.stdin = asked.stdin, ""
+    assert fake_kubectl.calls[-1].endswith("--namespace jewelry-shop create -f -")
+    created, fake_kubectl.stdin = fake_kubectl.stdin, ""
     saboteur.remove(changed)
     assert "strict" in created
-    assert asked.stdin == created
-    assert [words.partition("delete ")[2] for words in asked.asked if "delete " in words] == ["--ignore-not-found -f -"]
+    assert fake_kubectl.stdin == created
+    assert [
+        command_line.partition("delete ")[2] for command_line in fake_kubectl.calls if "delete " in command_line
+    ] == ["--ignore-not-found -f -"]
 
 
-def test_reverting_a_patch_removes_the_system(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_reverting_a_patch_removes_the_system(fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     saboteur.remove(_broken("live", {"patch": {"kind": "service", "name": "redis", "body": {}}}))
-    assert "delete namespace" in asked.asked[-1]
+    assert "delete namespace" in fake_kubectl.calls[-1]
 
 
 @pytest.mark.parametrize("system", every(), ids=lambda system: system.name)
@@ -321,31 +331,33 @@ def test_a_harmless_replica_count_is_allowed_by_the_profile() -> None:
 
 
 def test_a_replica_count_outside_the_system_is_recorded_before_scaling(
-    asked: FakeKubectl, saboteur: sabotage.Saboteur
+    fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur
 ) -> None:
     broken = _broken("live", {"scale": {"namespace": "kube-system", "name": "metrics-server", "size": 0}})
     saboteur.apply(broken)
-    written = next(place for place, words in enumerate(asked.asked) if delivery.SIZE_BEFORE in words)
-    changed = next(place for place, words in enumerate(asked.asked) if "--replicas=0" in words)
+    written = next(
+        place for place, command_line in enumerate(fake_kubectl.calls) if delivery.SIZE_BEFORE in command_line
+    )
+    changed = next(place for place, command_line in enumerate(fake_kubectl.calls) if "--replicas=0" in command_line)
     assert written < changed
-    assert "--namespace kube-system" in asked.asked[changed]
+    assert "--namespace kube-system" in fake_kubectl.calls[changed]
     saboteur.remove(broken)
-    assert not any("delete namespace" in words for words in asked.asked)
+    assert not any("delete namespace" in command_line for command_line in fake_kubectl.calls)
 
 
 def test_replica_counts_changed_by_a_sabotage_are_restored(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked: list[str] = []
+    calls: list[str] = []
     item = {"metadata": {"name": "m", "namespace": "kube-system", "annotations": {delivery.SIZE_BEFORE: "2"}}}
     other = {"metadata": {"name": "n", "namespace": "kube-system"}}
 
     def answer(_: object, arguments: list[str], **__: object) -> str:
-        asked.append(" ".join(arguments))
+        calls.append(" ".join(arguments))
         return json.dumps({"items": [item, other]}) if arguments[0] == "get" else ""
 
     monkeypatch.setattr(kubectl, "run", answer)
     delivery.restore_sizes(EmbeddedProvider())
-    assert asked[1] == "--namespace kube-system scale deployment/m --replicas=2"
-    assert not any("deployment/n" in words for words in asked)
+    assert calls[1] == "--namespace kube-system scale deployment/m --replicas=2"
+    assert not any("deployment/n" in command_line for command_line in calls)
 
 
 def test_the_namespace_is_labelled_with_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -356,22 +368,25 @@ def test_the_namespace_is_labelled_with_its_system(monkeypatch: pytest.MonkeyPat
     assert "labels" not in service["metadata"]
 
 
-def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(asked: FakeKubectl) -> None:
+def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(fake_kubectl: FakeKubectl) -> None:
     variant = ROOMS.as_variant("TR-H-01")
     assert (variant.namespace, ROOMS.namespace) == ("two-rooms-b", "two-rooms")
     assert variant.delivery["kustomization"] == "manifests", "what a variant does not say stays as it is"
     assert (variant.called("Deployment/hall"), variant.called("settings")) == ("Deployment/b-hall", "b-settings")
-    asked.namespace = {"name": "two-rooms-b", "labels": {LABEL: "two-rooms"}}
-    asked.annotations = {delivery.MARK: "TR-H-01"}
+    fake_kubectl.namespace = {"name": "two-rooms-b", "labels": {LABEL: "two-rooms"}}
+    fake_kubectl.annotations = {delivery.MARK: "TR-H-01"}
     deployer = delivery._Deployer(ROOMS, EmbeddedProvider())
     assert "TR-H-01" in deployer._reason_to_recreate()
     deployer.remove()
-    assert "delete namespace two-rooms-b" in asked.asked[-1]
+    assert "delete namespace two-rooms-b" in fake_kubectl.calls[-1]
 
 
-def test_switches_are_written_to_the_configured_configmap(asked: FakeKubectl) -> None:
+def test_switches_are_written_to_the_configured_configmap(fake_kubectl: FakeKubectl) -> None:
     sabotage.Saboteur(ROOMS, EmbeddedProvider(), Steps()).apply(_broken("switch", {"switch": "dark"}))
-    assert any("patch configmap settings" in words and '{"SABOTAGE": "dark"}' in words for words in asked.asked)
-    assert [words for words in asked.asked if "rollout restart" in words] == [
+    assert any(
+        "patch configmap settings" in command_line and '{"SABOTAGE": "dark"}' in command_line
+        for command_line in fake_kubectl.calls
+    )
+    assert [command_line for command_line in fake_kubectl.calls if "rollout restart" in command_line] == [
         "--namespace two-rooms rollout restart deployment/hall"
     ]

@@ -21,29 +21,29 @@ THEIRS = {
 
 
 @pytest.fixture
-def asked(monkeypatch):
+def fake_kubectl(monkeypatch):
     fake = FakeKubectl()
     fake.namespace, fake.workloads = {"name": PATRONI.namespace}, [THEIRS]
     monkeypatch.setattr(kubectl, "run", fake)
     yield fake
-    assert [words for words in fake.asked if "get " not in words] == []
+    assert [command_line for command_line in fake.calls if "get " not in command_line] == []
 
 
-def test_a_users_database_is_neither_scaled_down_nor_removed(asked):
+def test_a_users_database_is_neither_scaled_down_nor_removed(fake_kubectl):
     delivery.put_to_sleep([PATRONI], EmbeddedProvider(), Steps())
     delivery.remove(PATRONI, EmbeddedProvider())
-    assert asked.asked
+    assert fake_kubectl.calls
 
 
-def test_nothing_is_deployed_into_a_users_namespace(asked):
+def test_nothing_is_deployed_into_a_users_namespace(fake_kubectl):
     with pytest.raises(Refusal, match="was not created by holdfast") as refused:
         delivery.deliver(PATRONI, EmbeddedProvider(), Steps())
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
 
 
-def test_a_namespace_with_a_foreign_workload_is_not_removed(asked):
-    asked.namespace["labels"] = {LABEL: PATRONI.name}
-    asked.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
+def test_a_namespace_with_a_foreign_workload_is_not_removed(fake_kubectl):
+    fake_kubectl.namespace["labels"] = {LABEL: PATRONI.name}
+    fake_kubectl.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
     with pytest.raises(Refusal, match=r"did not deploy: orders\."):
         delivery.remove(PATRONI, EmbeddedProvider())
 

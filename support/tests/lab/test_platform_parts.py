@@ -64,7 +64,7 @@ def test_running_without_root_is_rejected(monkeypatch: pytest.MonkeyPatch) -> No
 
 def test_a_full_disk_is_reported_with_needed_and_free_space(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(host, "free_gib", lambda _: 1.5)
-    with pytest.raises(Refusal, match=r"12 GiB are needed .* 1\.5 GiB are free") as refused:
+    with pytest.raises(Refusal, match=r"needs 12 GiB .* 1\.5 GiB are free") as refused:
         host.require_disk(Folders(tmp_path / "cache", tmp_path / "state"), warm=False)
     assert refused.value.exit_code == ExitCode.NO_DISK_SPACE
 
@@ -107,7 +107,7 @@ def test_an_unknown_platform_is_refused(monkeypatch: pytest.MonkeyPatch) -> None
 
 @pytest.mark.process
 def test_a_failed_command_reports_the_end_of_its_output() -> None:
-    with pytest.raises(commands.CommandFailed, match="ended with 3: no space left"):
+    with pytest.raises(commands.CommandFailed, match="failed with exit code 3: no space left"):
         commands.run(["sh", "-c", "echo no space left >&2; exit 3"])
 
 

@@ -37,10 +37,10 @@ def test_a_failure_that_names_the_cause_counts_as_caught() -> None:
 @pytest.mark.parametrize(
     ("outcome", "complaint"),
     [
-        (PromiseOutcome(["passed"], []), "JS-206 stayed passed"),
-        (PromiseOutcome(["broken"], []), "JS-206 stayed broken"),
-        (PromiseOutcome(["skipped"], []), "JS-206 stayed skipped"),
-        (None, "JS-206 stayed unchecked"),
+        (PromiseOutcome(["passed"], []), "JS-206 did not fail (status: passed)"),
+        (PromiseOutcome(["broken"], []), "JS-206 did not fail (status: broken)"),
+        (PromiseOutcome(["skipped"], []), "JS-206 did not fail (status: skipped)"),
+        (None, "JS-206 was not tested"),
     ],
 )
 def test_no_status_other_than_failed_counts_as_caught(outcome: PromiseOutcome | None, complaint: str) -> None:
@@ -74,8 +74,10 @@ def test_a_second_failed_step_may_name_the_cause(tmp_path: Path, status: str, ca
 def test_a_harmless_variant_must_fail_no_test() -> None:
     seen = {"JS-206": PromiseOutcome(["passed", "skipped"])}
     assert judge_harmless(seen, exit_code=0) == []
-    assert judge_harmless(seen, exit_code=3) == ["the run ended with 3"]
-    assert judge_harmless(seen | {"JS-207": PromiseOutcome(["passed", "broken"])}, exit_code=1) == ["JS-207 is broken"]
+    assert judge_harmless(seen, exit_code=3) == ["the run ended with exit code 3"]
+    assert judge_harmless(seen | {"JS-207": PromiseOutcome(["passed", "broken"])}, exit_code=1) == [
+        "JS-207 did not pass (status: broken)"
+    ]
 
 
 def test_a_sabotage_id_selects_its_system(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -212,7 +212,7 @@ def test_status_lists_deployed_and_scaled_down_systems(
     monkeypatch.setattr(systems, "delivered", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"})
     assert cli.main(["status"]) == ExitCode.OK
     shop, patroni, fault = capsys.readouterr().out.splitlines()[1:]
-    assert "broken on purpose by run r1: db-0" in fault
+    assert "active fault of run r1: db-0" in fault
     assert "jewelry-shop  awake" in shop
     assert "patroni  asleep" in patroni
 
@@ -221,7 +221,7 @@ def test_setups_that_are_not_requested_are_scaled_to_zero(monkeypatch: pytest.Mo
     done: list[str] = []
     monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: done.extend(f"sleep {example.name}" for example in of))
     monkeypatch.setattr(delivery, "deliver", lambda example, *_: done.append(f"deliver {example.name}"))
-    monkeypatch.setattr(delivery._Deployer, "is_well", lambda _: False)
+    monkeypatch.setattr(delivery._Deployer, "is_up_to_date", lambda _: False)
     patroni, others = ExampleSystem("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
     delivery.deliver_all([ExampleSystem("jewelry-shop"), patroni], EmbeddedProvider(), Steps())
     assert done == [*(f"sleep {name}" for name in others), "deliver jewelry-shop", "deliver patroni"]

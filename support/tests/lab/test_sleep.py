@@ -16,7 +16,7 @@ from holdfast_lab.systems import LABEL
 from support.tests.lab import test_delivery
 from support.tests.lab.test_delivery import ROOMS, SHOP, FakeKubectl
 
-asked = test_delivery.asked
+fake_kubectl = test_delivery.fake_kubectl
 
 
 def _workload_of(name: str, size: int, **annotations: str) -> dict[str, Any]:
@@ -28,75 +28,81 @@ def _workload_of(name: str, size: int, **annotations: str) -> dict[str, Any]:
     }
 
 
-def test_scaling_to_zero_records_the_replica_count(asked: FakeKubectl) -> None:
-    asked.workloads = [
+def test_scaling_to_zero_records_the_replica_count(fake_kubectl: FakeKubectl) -> None:
+    fake_kubectl.workloads = [
         _workload_of("hall", 2),
         _workload_of("attic", 0, **{AWAKE_SIZE: "3"}),
         _workload_of("guest", 1),
     ]
     delivery.put_to_sleep([ROOMS], EmbeddedProvider(), Steps())
-    patches = [words for words in asked.asked if " patch " in words]
+    patches = [command_line for command_line in fake_kubectl.calls if " patch " in command_line]
     assert len(patches) == 1, "who sleeps already keeps the size of before, and a guest is left alone"
     assert '{"annotations": {"holdfast.dev/awake-size": "2"}}, "spec": {"replicas": 0}}' in patches[0]
-    assert "wait --for=delete pods hall-1 --timeout" in asked.asked[-1]
+    assert "wait --for=delete pods hall-1 --timeout" in fake_kubectl.calls[-1]
 
 
-def test_one_query_finds_running_systems_and_ignores_copies_in_other_namespaces(asked: FakeKubectl) -> None:
-    asked.workloads = [_workload_of("hall", 2)]
-    asked.workloads[0]["metadata"]["namespace"] = "theirs"
+def test_one_query_finds_running_systems_and_ignores_copies_in_other_namespaces(fake_kubectl: FakeKubectl) -> None:
+    fake_kubectl.workloads = [_workload_of("hall", 2)]
+    fake_kubectl.workloads[0]["metadata"]["namespace"] = "theirs"
     delivery.put_to_sleep([ROOMS, SHOP], EmbeddedProvider(), Steps())
-    assert asked.asked == ["get deployments,statefulsets -A -o json"]
+    assert fake_kubectl.calls == ["get deployments,statefulsets -A -o json"]
 
 
-def test_scaling_up_restores_the_replica_count(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_scaling_up_restores_the_replica_count(fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(
-        delivery._Deployer, "wait", lambda deployer: asked.asked.append(f"(waited for {deployer.system.name})")
+        delivery._Deployer, "wait", lambda deployer: fake_kubectl.calls.append(f"(waited for {deployer.system.name})")
     )
-    asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
+    fake_kubectl.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
     delivery.wake([ROOMS], EmbeddedProvider(), Steps())
-    patches = [words for words in asked.asked if " patch " in words]
+    patches = [command_line for command_line in fake_kubectl.calls if " patch " in command_line]
     assert len(patches) == 1
     assert '{"annotations": {"holdfast.dev/awake-size": null}}, "spec": {"replicas": 2}}' in patches[0]
-    assert asked.asked[-1] == "(waited for two-rooms)"
-    asked.workloads = [_workload_of("hall", 2)]
+    assert fake_kubectl.calls[-1] == "(waited for two-rooms)"
+    fake_kubectl.workloads = [_workload_of("hall", 2)]
     delivery.wake([ROOMS], EmbeddedProvider(), Steps())
-    assert "get deployments,statefulsets" in asked.asked[-1], "who is awake is not waited for"
+    assert "get deployments,statefulsets" in fake_kubectl.calls[-1], "who is awake is not waited for"
 
 
-def test_statefulsets_are_scaled_up_first(asked, monkeypatch):
+def test_statefulsets_are_scaled_up_first(fake_kubectl, monkeypatch):
     monkeypatch.setattr(delivery._Deployer, "wait", lambda _: None)
     hall, cellar = (_workload_of(name, 0, **{AWAKE_SIZE: "1"}) for name in ("hall", "cellar"))
-    asked.workloads = [hall, cellar | {"kind": "StatefulSet"}]
+    fake_kubectl.workloads = [hall, cellar | {"kind": "StatefulSet"}]
     delivery.wake([ROOMS, SHOP], EmbeddedProvider(), Steps())
-    kinds = [words.split(" patch ")[1].split()[0] for words in asked.asked if " patch " in words]
+    kinds = [
+        command_line.split(" patch ")[1].split()[0] for command_line in fake_kubectl.calls if " patch " in command_line
+    ]
     assert kinds == ["statefulset", "statefulset", "deployment", "deployment"]
 
 
-def test_a_workload_scaled_to_zero_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
+def test_a_workload_scaled_to_zero_is_not_ready_for_a_run(
+    fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fake_kubectl.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
     monkeypatch.setattr(delivery._Deployer, "_awaited_objects", [])
     deployer = delivery._Deployer(ROOMS, EmbeddedProvider())
     assert (deployer.not_ready(), deployer.not_ready(require_scaled_up=True)) == ([], ["hall is scaled to zero"])
 
 
-def test_deploying_scales_up_before_checking_readiness(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
+def test_deploying_scales_up_before_checking_readiness(
+    fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fake_kubectl.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
 
     def look(_: object) -> bool:
-        asked.asked.append("(looked)")
+        fake_kubectl.calls.append("(looked)")
         return True
 
-    monkeypatch.setattr(delivery._Deployer, "as_delivered", look)
-    monkeypatch.setattr(delivery._Deployer, "wait", lambda _: asked.asked.append("(waited)"))
+    monkeypatch.setattr(delivery._Deployer, "manifests_unchanged", look)
+    monkeypatch.setattr(delivery._Deployer, "wait", lambda _: fake_kubectl.calls.append("(waited)"))
     monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: [])
     delivery.deliver(ROOMS, EmbeddedProvider(), Steps())
-    assert '"replicas": 2' in asked.asked[-3]
-    assert asked.asked[-2:] == ["(looked)", "(waited)"]
+    assert '"replicas": 2' in fake_kubectl.calls[-3]
+    assert fake_kubectl.calls[-2:] == ["(looked)", "(waited)"]
 
 
-def test_nothing_is_scaled_down_on_an_existing_cluster(asked: FakeKubectl) -> None:
-    asked.workloads = [_workload_of("hall", 2)]
+def test_nothing_is_scaled_down_on_an_existing_cluster(fake_kubectl: FakeKubectl) -> None:
+    fake_kubectl.workloads = [_workload_of("hall", 2)]
     scheduler = hooks_for(ExistingProvider([], "")).scheduler([SHOP.name, ROOMS.name])
     scheduler.make_for(SHOP.namespace)
     scheduler.give_back()
-    assert asked.asked == []
+    assert fake_kubectl.calls == []
