@@ -1,1 +1,1 @@
-"""What several example systems share."""
+"""Code, images and manifests that several example systems share."""

@@ -1,12 +1,13 @@
-# Images that any reference system may name: `- common: [postgres]` in its images.yaml. Nobody runs `services`: an image
-# builds on it whose Containerfile begins with its name.
+# Images that any example can use, with `- common: [postgres]` in its images.yaml. `services` is only a base image, for
+# the Containerfiles that name it in their first line.
 services:
   names: [localhost/holdfast/services:1]
   containerfile: images/services/Containerfile
   files: {ref_common: ref_common, service-start: images/services/service-start.sh}
   requirements: requirements/services.txt
 postgres:
-  # `blue` is for a variant of the shop; `pgbackrest` for a repository host, which is not to be taken for a database.
+  # `blue` is for a variant of the shop. `pgbackrest` is for a repository host, which must not be mistaken for a
+  # database.
   names: [docker.io/holdfast/postgres:1, docker.io/holdfast/postgres:blue, docker.io/holdfast/pgbackrest:1, docker.io/holdfast/pgbackrest:blue]
   containerfile: images/postgres/Containerfile
   files:

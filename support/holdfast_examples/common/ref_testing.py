@@ -1,4 +1,4 @@
-"""For the tests of all reference systems: their programs run as in their images, with nothing else of the project."""
+"""Test helpers that run the examples' services with only the packages that their images have."""
 
 from __future__ import annotations
 
@@ -20,52 +20,57 @@ import httpx
 
 COMMON = Path(__file__).parent
 HERE = "127.0.0.1"
-PYTHON = Path(sys.base_prefix, "bin", "python3")  # the one of the tests would bring their packages along
-LONGEST_S = 60.0  # for a program to start or to end on a busy machine; a second is usual
-LOOK_S = 0.05  # between two looks at something that takes its time
-_SHARED = Path(sys.prefix, "reference-packages")  # installed and compiled once for all workers of pytest
-_FIRST_PORT, _PORTS, _WORKERS = 12_000, 1000, 20  # below 32768, from where Linux takes those of outgoing connections
-_WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) % _WORKERS
-_ports = cycle(range(_FIRST_PORT + _WORKER * _PORTS, _FIRST_PORT + (_WORKER + 1) * _PORTS))
+PYTHON = Path(sys.base_prefix, "bin", "python3")  # the virtualenv's interpreter would also see the tests' packages
+LONGEST_S = 60.0  # for a process to start or exit on a busy machine; it usually takes a second
+LOOK_S = 0.05  # the poll interval
+_PACKAGE_CACHE = Path(sys.prefix, "reference-packages")  # installed and compiled once for all pytest workers
+_FIRST_PORT = 12_000  # all ports stay below 32768, where Linux's ephemeral ports begin
+_PORTS_PER_WORKER = 1000
+_MAX_WORKERS = 20
+_WORKER_INDEX = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) % _MAX_WORKERS
+_ports = cycle(
+    range(_FIRST_PORT + _WORKER_INDEX * _PORTS_PER_WORKER, _FIRST_PORT + (_WORKER_INDEX + 1) * _PORTS_PER_WORKER)
+)
 T = TypeVar("T")
 
 
 def free_port() -> int:
-    """A port that is free now, and stays so until its program has started: no other worker or connection gets it."""
-    for port in islice(_ports, _PORTS):
+    """Return a free port from this pytest worker's range, which no other worker or outgoing connection can take."""
+    for port in islice(_ports, _PORTS_PER_WORKER):
         with suppress(OSError), socket.create_server(("", port)):
             return port
-    raise OSError("no port is free")
+    raise OSError(f"all {_PORTS_PER_WORKER} ports of this pytest worker are in use")
 
 
-def until(look: Callable[[], T], within_s: float = LONGEST_S) -> T:
-    """What a look finds as soon as it finds something; a service that cannot be reached counts as not yet."""
+def until(poll: Callable[[], T], within_s: float = LONGEST_S) -> T:
+    """Call `poll` until it returns a truthy value, and return that. Retry after HTTP transport errors too."""
     deadline = time.monotonic() + within_s
     while True:
         with suppress(httpx.TransportError):
-            if found := look():
-                return found
-        assert time.monotonic() < deadline, f"nothing was found within {within_s} s"
+            if result := poll():
+                return result
+        assert time.monotonic() < deadline, f"the condition was not met within {within_s} s"
         time.sleep(LOOK_S)
 
 
-def surroundings(*lists: Path) -> dict[str, str]:
-    """Variables for programs of the image `services`, and of one built upon it with further lists of packages."""
-    packages = [_installed(one) for one in (COMMON / "requirements" / "services.txt", *lists)]
+def surroundings(*requirements_files: Path) -> dict[str, str]:
+    """Install the packages of the `services` image and of these files, and return an environment that uses them."""
+    packages = [_install_requirements(file) for file in (COMMON / "requirements" / "services.txt", *requirements_files)]
     return {
         "PATH": os.environ["PATH"],
         "PYTHONPATH": ":".join(map(str, [*packages, COMMON])),
-        "PYTHONPYCACHEPREFIX": str(_SHARED / "compiled"),  # the next program starts sooner; the project stays clean
+        "PYTHONPYCACHEPREFIX": str(_PACKAGE_CACHE / "compiled"),  # for faster starts without .pyc files in the repo
     }
 
 
 @cache
-def _installed(requirements: Path) -> Path:
+def _install_requirements(requirements: Path) -> Path:
+    """Install a requirements file into a cached folder of its own, and return the folder."""
     uv = os.environ.get("UV") or shutil.which("uv")
     assert uv, "uv is missing: run the tests with `.ci/uv run pytest`"
-    folder = _SHARED / hashlib.sha256(requirements.read_bytes()).hexdigest()[:12]
+    folder = _PACKAGE_CACHE / hashlib.sha256(requirements.read_bytes()).hexdigest()[:12]
     flags = ["--quiet", "--no-deps", "--only-binary", ":all:", "--no-compile-bytecode"]
-    # uv locks the folder, and leaves alone what is installed there.
+    # uv locks the folder, and skips packages that are already installed.
     subprocess.run(
         [uv, "pip", "install", *flags, "--python", PYTHON, "--target", folder, "-r", requirements], check=True
     )

@@ -1,1 +1,1 @@
-"""What the bindings of several example systems share."""
+"""Checks and helpers that several examples' bindings share. A binding connects an example system to the steps."""

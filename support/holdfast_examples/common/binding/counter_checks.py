@@ -18,7 +18,7 @@ _SCRAPES = 3  # consecutive scrapes per pod: each may hit a different worker pro
 class ExpectedRise:
     """A number of requests of one kind, and the counter that must have risen by it."""
 
-    what: str  # display name, such as "answered requests"
+    what: str  # display name, such as "confirmed orders"
     number: int
     counter: str
     counts: Callable[[Mapping[str, str]], bool] = lambda _: True  # selects series by their labels
@@ -31,64 +31,83 @@ class CounterReadings:
     served: Sequence[ExpectedRise]
     readings: Mapping[str, Sequence[Series]]  # by pod, in order
 
-    def risen(self, one: ExpectedRise) -> float:
-        """By how much its counter has risen over all pods."""
-        return sum(_sum(all_[-1], one) - _sum(all_[0], one) for all_ in self.readings.values())
+    def risen(self, expected: ExpectedRise) -> float:
+        """Return how much a counter increased from the first scrape to the last, summed over all pods."""
+        return sum(
+            _counter_total(scrapes[-1], expected) - _counter_total(scrapes[0], expected)
+            for scrapes in self.readings.values()
+        )
 
     def __str__(self) -> str:
-        return ", ".join(f"{one.what} {one.number}, counted {self.risen(one):g}" for one in self.served)
+        return ", ".join(f"{rise.what} {rise.number}, counted {self.risen(rise):g}" for rise in self.served)
 
 
-def _sum(reading: Series, served: ExpectedRise) -> float:
-    return sum(value for labels, value in samples_of(served.counter, [reading]) if served.counts(labels))
+def _counter_total(scrape: Series, expected: ExpectedRise) -> float:
+    """Sum the samples in a scrape that have the counter name and the labels that `expected` selects."""
+    return sum(value for labels, value in samples_of(expected.counter, [scrape]) if expected.counts(labels))
 
 
-def read_while(system: Installation, part: str, work: Iterable[object]) -> Mapping[str, Sequence[Series]]:
-    """Scrapes every pod of a workload before, between and after the items of `work`.
+def read_while(system: Installation, workload: str, work: Iterable[object]) -> Mapping[str, Sequence[Series]]:
+    """Scrape every pod of a workload before, between and after the items of `work`. Return the scrapes by pod name.
 
-    Raises Unknown when pods were replaced or restarted, which resets their counters.
+    Raises Unknown if pods were replaced or restarted, which resets their counters.
     """
-    pods = system.parts.ready_pods(part)
+    pods = system.parts.ready_pods(workload)
     readings: dict[str, list[Series]] = {pod.name: [] for pod in pods}
     for _ in chain([None], work, [None]):
         for pod in pods:
-            readings[pod.name] += [scrape_counters(system, part, pod) for _ in range(_SCRAPES)]
-    now = system.parts.ready_pods(part)
-    if {(pod.uid, pod.restarts) for pod in now} != {(pod.uid, pod.restarts) for pod in pods}:
-        raise Unknown(f"pods of {the(part)} were replaced or restarted while their counters were compared")
+            readings[pod.name] += [scrape_counters(system, workload, pod) for _ in range(_SCRAPES)]
+    pods_afterwards = system.parts.ready_pods(workload)
+    if {(pod.uid, pod.restarts) for pod in pods_afterwards} != {(pod.uid, pod.restarts) for pod in pods}:
+        raise Unknown(f"pods of {the(workload)} were replaced or restarted while their counters were compared")
     return readings
 
 
 def match_the_traffic() -> ComplaintMatcher[CounterReadings]:
-    def complaints(counted: CounterReadings) -> list[str]:
-        if not counted.readings:
-            raise Unknown("no pod was ready to be scraped")
-        risen = [(one, counted.risen(one)) for one in counted.served]
-        return [
-            f"counters differ from the traffic served: {one.what} rose by {by:g} instead of {one.number}"
-            for one, by in risen
-            if by != one.number
-        ]
+    """Match readings in which each counter increased by exactly the number of requests that were served."""
 
-    return without_complaints("counters that rose by exactly what was served", complaints)
+    def complaints(counters: CounterReadings) -> list[str]:
+        if not counters.readings:
+            raise Unknown("no pod was ready to be scraped")
+        problems: list[str] = []
+        for expected in counters.served:
+            increase = counters.risen(expected)
+            if increase != expected.number:
+                problems.append(
+                    "counters differ from the traffic served: "
+                    f"{expected.what} rose by {increase:g} instead of {expected.number}"
+                )
+        return problems
+
+    return without_complaints("counters that rose by exactly the number of requests served", complaints)
 
 
 def never_go_back() -> ComplaintMatcher[CounterReadings]:
-    def complaints(counted: CounterReadings) -> list[str]:
-        found = []
-        for pod, all_ in counted.readings.items():
-            back = Counter(
-                name
-                for earlier, later in pairwise(all_)
-                for (name, labels), value in earlier.items()
-                if later.get((name, labels), -1.0) < value
-            )
-            if back:
-                name, times = back.most_common(1)[0]
-                found.append(f"counters of {pod} went back {back.total()} times, {name} {times} times")
-        few = [pod for pod, all_ in counted.readings.items() if len(all_) < 2]  # nothing to compare with
-        if few or not counted.readings:
-            raise Unknown(f"too few readings of {', '.join(few) or 'every pod'}")
-        return found
+    """Match readings in which no counter of a pod decreases or disappears from one scrape to the next."""
 
-    return without_complaints("no reading lower than an earlier one of the same pod", complaints)
+    def complaints(counters: CounterReadings) -> list[str]:
+        problems: list[str] = []
+        for pod, scrapes in counters.readings.items():
+            decreases = _count_decreases(scrapes)
+            if decreases:
+                name, times = decreases.most_common(1)[0]
+                problems.append(
+                    f"counters of {pod} decreased {decreases.total()} times, most often {name} ({times} times)"
+                )
+        rarely_scraped = [pod for pod, scrapes in counters.readings.items() if len(scrapes) < 2]
+        if rarely_scraped or not counters.readings:
+            pod_names = ", ".join(rarely_scraped) or "every pod"
+            raise Unknown(f"too few readings of {pod_names}: comparing counters takes at least two scrapes")
+        return problems
+
+    return without_complaints("counters that never decrease between two scrapes of the same pod", complaints)
+
+
+def _count_decreases(scrapes: Sequence[Series]) -> Counter[str]:
+    """Count, by metric name, how often a series decreased or disappeared between consecutive scrapes."""
+    decreases: Counter[str] = Counter()
+    for earlier, later in pairwise(scrapes):
+        for (name, labels), value in earlier.items():
+            if later.get((name, labels), -1.0) < value:
+                decreases[name] += 1
+    return decreases

@@ -1,4 +1,4 @@
-"""Reads a step's table of mistakes, also one that was written for an earlier release."""
+"""Reads a step's table of invalid inputs ("mistakes"), including tables in the wording of an earlier release."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ def mistakes_of(table: Any, known: Collection[str]) -> list[str]:
     """Return the column `mistake`. Raises Unknown if the step has no table, or the table has an unknown mistake."""
     names = [str(row["mistake"]) for row in table] if table is not None else []
     if not names or set(names) - set(known):
-        raise Unknown(f"the sentence needs a table of mistakes; known are {', '.join(known)}")
+        raise Unknown(f"the step needs a table of mistakes, with values from this list: {', '.join(known)}")
     return names
 
 
-def reworded(table: Any, formerly: Mapping[str, str]) -> list[dict[str, str]]:
-    """The rows of a table of mistakes, with each former wording replaced by today's."""
-    return [{"mistake": formerly.get(row["mistake"], row["mistake"])} for row in table or ()]
+def reworded(table: Any, current_by_former: Mapping[str, str]) -> list[dict[str, str]]:
+    """Return the rows of a step's `mistake` table, with each outdated wording replaced by the current one."""
+    return [{"mistake": current_by_former.get(row["mistake"], row["mistake"])} for row in table or ()]

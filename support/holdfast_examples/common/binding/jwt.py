@@ -27,72 +27,77 @@ from holdfast import Unknown
 Claims = Mapping[str, Any]
 
 _PARTS = 3  # header, claims, signature
-_AGO_S = 30  # how long ago an expired token expired: more than any clock skew or leeway
-_LATER_S = 600  # lifetime of a token made here: longer than any scenario
+_EXPIRED_AGO_S = 30  # how long ago an expired token expired: more than any clock skew or leeway
+_LIFETIME_S = 600  # lifetime of a token made here: longer than any scenario
 _DAY_S = 86_400
-_PRIVATE_KEY = "-----BEGIN"
-_KEY_BITS = 2048  # of a key of the suite's own; a shorter one is refused by libraries
-_UNSIGNED = {"alg": "none", "typ": "JWT"}
+_PEM_PREFIX = "-----BEGIN"
+_KEY_BITS = 2048  # for keys that holdfast generates; libraries reject shorter ones
+_UNSIGNED_HEADER = {"alg": "none", "typ": "JWT"}
 
 
 def claims_of(token: str) -> Claims:
-    """The claims of a token. Raises Unknown if it is no JWT."""
+    """Return a token's claims without verifying them. Raises Unknown if it is not a JWT."""
     parts = token.split(".")
     if len(parts) != _PARTS:
-        raise Unknown("the token is not a JWT, so none can be forged")
+        raise Unknown("the sign-in token is not a JWT, so holdfast cannot derive invalid tokens from it")
     claims: Claims = json.loads(base64.urlsafe_b64decode(parts[1] + "=" * (-len(parts[1]) % 4)))
     return claims
 
 
 def signed(claims: Claims, key: str) -> str:
-    """A token with these claims: RS256 for a private key in PEM, else HS256."""
-    private = key.startswith(_PRIVATE_KEY)
-    head = f"{_packed({'alg': 'RS256' if private else 'HS256', 'typ': 'JWT'})}.{_packed(claims)}"
-    if private:
-        return f"{head}.{_base64(_loaded(key).sign(head.encode(), PKCS1v15(), SHA256()))}"
-    return f"{head}.{_base64(hmac.new(key.encode(), head.encode(), hashlib.sha256).digest())}"
+    """Return a JWT with these claims, signed with RS256 if `key` is a PEM private key, and otherwise with HS256."""
+    is_rsa = key.startswith(_PEM_PREFIX)
+    header = {"alg": "RS256" if is_rsa else "HS256", "typ": "JWT"}
+    signing_input = f"{_encode_segment(header)}.{_encode_segment(claims)}"
+    if is_rsa:
+        signature = _load_rsa_key(key).sign(signing_input.encode(), PKCS1v15(), SHA256())
+    else:
+        signature = hmac.new(key.encode(), signing_input.encode(), hashlib.sha256).digest()
+    return f"{signing_input}.{_base64url(signature)}"
 
 
 @cache
-def _loaded(key: str) -> rsa.RSAPrivateKey:
-    """Cached: loading a key takes longer than a hundred signatures."""
-    found = load_pem_private_key(key.encode(), None)
-    if not isinstance(found, rsa.RSAPrivateKey):
+def _load_rsa_key(key: str) -> rsa.RSAPrivateKey:
+    """Parse a PEM private key. The result is cached, because parsing takes longer than a hundred signatures."""
+    private_key = load_pem_private_key(key.encode(), None)
+    if not isinstance(private_key, rsa.RSAPrivateKey):
         raise Unknown("the JWT signing key is not an RSA key")
-    return found
+    return private_key
 
 
 def lasting(token: str, key: str, now: datetime) -> str:
-    """The token with a later expiry, validly signed."""
-    return signed({**claims_of(token), "exp": int(now.timestamp()) + _LATER_S}, key)
+    """Return a validly signed copy of the token that expires ten minutes from now."""
+    return signed({**claims_of(token), "exp": int(now.timestamp()) + _LIFETIME_S}, key)
 
 
 def expired(token: str, key: str, now: datetime) -> str:
-    """A validly signed token that has just expired."""
-    moment = int(now.timestamp())
-    return signed({**claims_of(token), "iat": moment - _DAY_S, "exp": moment - _AGO_S}, key)
+    """Return a validly signed copy of the token that has just expired."""
+    timestamp = int(now.timestamp())
+    return signed({**claims_of(token), "iat": timestamp - _DAY_S, "exp": timestamp - _EXPIRED_AGO_S}, key)
 
 
 def altered(token: str, key: str, now: datetime) -> str:
-    """The token with changed claims and its old signature."""
+    """Return a copy of the token with a changed expiry and the original signature, which no longer matches."""
     del key, now
-    head, _, signature = token.split(".")
+    header, _, signature = token.split(".")
     claims = claims_of(token)
-    return f"{head}.{_packed({**claims, 'exp': int(claims.get('exp', 0)) + _DAY_S})}.{signature}"
+    changed_claims = {**claims, "exp": int(claims.get("exp", 0)) + _DAY_S}
+    return f"{header}.{_encode_segment(changed_claims)}.{signature}"
 
 
 def signed_elsewhere(token: str, key: str, now: datetime) -> str:
-    """Valid claims, signed with another key of the same type."""
-    other = secrets.token_urlsafe(64)
-    if key.startswith(_PRIVATE_KEY):
-        made = rsa.generate_private_key(public_exponent=65537, key_size=_KEY_BITS)  # 65537: the usual one
-        other = made.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
-    return signed(claims_of(lasting(token, key, now)), other)
+    """Return a token with valid claims, signed with a random key of the same type as `key`."""
+    wrong_key = secrets.token_urlsafe(64)
+    if key.startswith(_PEM_PREFIX):
+        rsa_key = rsa.generate_private_key(public_exponent=65537, key_size=_KEY_BITS)
+        wrong_key = rsa_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
+    return signed(claims_of(lasting(token, key, now)), wrong_key)
 
 
 def unsigned(token: str, key: str, now: datetime) -> str:
-    """Valid claims with `alg: none`."""
-    return f"{_packed(_UNSIGNED)}.{_packed(claims_of(lasting(token, key, now)))}."
+    """Return a token with valid claims, `alg: none` and no signature."""
+    claims = claims_of(lasting(token, key, now))
+    return f"{_encode_segment(_UNSIGNED_HEADER)}.{_encode_segment(claims)}."
 
 
 # Forgeries by their names in the features; None sends no token.
@@ -105,9 +110,10 @@ FORGERIES: Mapping[str, Callable[[str, str, datetime], str] | None] = {
 }
 
 
-def _packed(part: Claims) -> str:
-    return _base64(json.dumps(part, separators=(",", ":")).encode())
+def _encode_segment(segment: Claims) -> str:
+    """Encode a JWT's header or claims as base64url JSON."""
+    return _base64url(json.dumps(segment, separators=(",", ":")).encode())
 
 
-def _base64(data: bytes) -> str:
+def _base64url(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()

@@ -21,22 +21,22 @@ from holdfast.plugin.discovery import Json
 class LogFormat:
     """The log format of a system's own services: JSON objects with these fields."""
 
-    own: Sequence[str]  # the entries of the profile whose pods write such lines
-    jobs: Mapping[str, str]  # name -> labels of own pods that belong to no entry, such as those of a migration
-    titles: Mapping[str, str]  # entry -> display name, where that differs
-    fields: Sequence[str]  # of every line
+    own: Sequence[str]  # the profile's workloads that log in this format
+    jobs: Mapping[str, str]  # name -> label selector of other pods that log in it, such as a migration Job's
+    titles: Mapping[str, str]  # workload -> display name, where that differs
+    fields: Sequence[str]  # required in every line
     levels: frozenset[str]
-    further_fields: Callable[[str, str], Sequence[str]]  # (entry, event of a line) -> what that line has besides
-    other_lines: Mapping[str, re.Pattern[str]]  # entry -> non-JSON lines that are allowed
+    further_fields: Callable[[str, str], Sequence[str]]  # (workload, event) -> additional required fields
+    other_lines: Mapping[str, re.Pattern[str]]  # workload -> non-JSON lines that are allowed
 
 
 @dataclass(frozen=True, slots=True)
 class LoggedRequest:
-    """One request, and where it must be found again."""
+    """A request's ID, and the logs in which it must appear."""
 
     id: str
-    parts: Sequence[str]  # the entries of the profile whose logs must know it
-    events: Mapping[str, frozenset[str]] = field(default_factory=dict)  # entry -> events required under this ID
+    parts: Sequence[str]  # the workloads that must log the ID
+    events: Mapping[str, frozenset[str]] = field(default_factory=dict)  # workload -> events required under this ID
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,41 +46,50 @@ class ExpectedLogs(LoggedActivity):
     format: LogFormat
     requests: Mapping[str, LoggedRequest]  # by description, such as "a sign-in"
     trace: str  # the trace ID sent with the requests
-    secrets: Mapping[str, str] = field(repr=False)  # value, and what it is
-    services: Mapping[str, str] = field(default_factory=dict)  # entry -> value of the `service` field in its lines
+    secrets: Mapping[str, str] = field(repr=False)  # secret value -> description
+    services: Mapping[str, str] = field(default_factory=dict)  # workload -> value of `service` in its lines
     version: str = ""  # expected in every line; empty: not checked
     people: Sequence[str] = ()  # personal names that no line may contain
 
     def read_logs(self, system: Installation) -> Sequence[ContainerLog]:
+        """Return the logs of every pod in the namespace."""
         return read_logs(system, self.format)
 
 
-def read_logs(system: Installation, agreed: LogFormat) -> list[ContainerLog]:
-    """The full logs of every pod in the namespace, including previous containers.
+def read_logs(system: Installation, log_format: LogFormat) -> list[ContainerLog]:
+    """Return the full logs of every pod in the namespace, including those of previous containers.
 
-    Raises Unknown when a log of the system cannot be read; other pods' unreadable logs are skipped.
+    Raises Unknown if a log of the system under test cannot be read. Other pods' unreadable logs are skipped.
     """
-    parts = {pod.name: part for part in system.profile.entries for pod in system.parts.pods(part)}
-    for job, labels in agreed.jobs.items():
-        parts |= {body["metadata"]["name"]: job for body in system.cluster.list("pods", system.namespace, labels)}
-    found = []
-    for body in system.cluster.list("pods", system.namespace):
-        name = body["metadata"]["name"]
-        part = parts.get(name, name)
-        title, own = agreed.titles.get(part, part), part in (*agreed.own, *agreed.jobs)
-        found += [ContainerLog(part, title, name, own, text) for text in _texts(system, body, name in parts)]
-    return found
+    workload_by_pod: dict[str, str] = {}
+    for workload in system.profile.entries:
+        for pod in system.parts.pods(workload):
+            workload_by_pod[pod.name] = workload
+    for job, selector in log_format.jobs.items():
+        for manifest in system.cluster.list("pods", system.namespace, selector):
+            workload_by_pod[manifest["metadata"]["name"]] = job
+
+    logs: list[ContainerLog] = []
+    for manifest in system.cluster.list("pods", system.namespace):
+        pod_name = manifest["metadata"]["name"]
+        workload = workload_by_pod.get(pod_name, pod_name)
+        title = log_format.titles.get(workload, workload)
+        uses_format = workload in (*log_format.own, *log_format.jobs)
+        for text in _read_container_logs(system, manifest, required=pod_name in workload_by_pod):
+            logs.append(ContainerLog(workload, title, pod_name, uses_format, text))
+    return logs
 
 
-def _texts(system: Installation, body: Json, needed: bool) -> Iterator[str]:
-    name = body["metadata"]["name"]
-    for status in body.get("status", {}).get("containerStatuses", []):
+def _read_container_logs(system: Installation, pod: Json, required: bool) -> Iterator[str]:
+    """Yield the current and previous log of each container. If `required`, an unreadable log raises Unknown."""
+    name = pod["metadata"]["name"]
+    for status in pod.get("status", {}).get("containerStatuses", []):
         try:
             yield system.cluster.logs(system.namespace, name, status["name"])
             if status.get("restartCount"):
                 yield system.cluster.logs(system.namespace, name, status["name"], previous=True)
         except ApiError as error:
-            if needed and error.status not in (400, 404):  # not started yet, or the previous log is gone
+            if required and error.status not in (400, 404):  # not started yet, or the previous log is gone
                 raise Unknown(f"the log of {name} cannot be read: {error}") from error
 
 
@@ -88,98 +97,128 @@ def _texts(system: Installation, body: Json, needed: bool) -> Iterator[str]:
 class FollowedRequests:
     """The services and events under which each request ID was found."""
 
-    known: Mapping[str, Mapping[str, set[str]]]  # what was done -> entry -> events under its ID
-    traced: bool
+    known: Mapping[str, Mapping[str, set[str]]]  # request description -> workload -> events under the request's ID
+    traced: bool  # whether any line has the trace ID
 
     def __str__(self) -> str:
-        return "; ".join(f"{what}: {', '.join(sorted(parts)) or 'nowhere'}" for what, parts in self.known.items())
+        summaries: list[str] = []
+        for description, workloads in self.known.items():
+            logged_by = ", ".join(sorted(workloads)) or "not logged"
+            summaries.append(f"{description}: {logged_by}")
+        return "; ".join(summaries)
 
 
-def follow(system: Installation, day: ExpectedLogs) -> FollowedRequests:
-    """Looks for each request in the logs of the system's own services."""
-    known: dict[str, dict[str, set[str]]] = {what: {} for what in day.requests}
-    by_id = {request.id: what for what, request in day.requests.items()}
-    traced = False
-    for log in (one for one in read_logs(system, day.format) if one.own):
+def follow(system: Installation, expected: ExpectedLogs) -> FollowedRequests:
+    """Search the logs of the system's own services for each request's ID, and for the trace ID."""
+    events: dict[str, dict[str, set[str]]] = {description: {} for description in expected.requests}
+    description_by_id = {request.id: description for description, request in expected.requests.items()}
+    has_trace_id = False
+    for log in read_logs(system, expected.format):
+        if not log.own:
+            continue
         for line in log.lines():
             record = parsed(line)
-            traced = traced or record.get("trace_id") == day.trace
-            if what := by_id.get(str(record.get("request_id"))):
-                known[what].setdefault(log.part, set()).add(str(record.get("event")))
-    return FollowedRequests(known, traced)
+            if record.get("trace_id") == expected.trace:
+                has_trace_id = True
+            if description := description_by_id.get(str(record.get("request_id"))):
+                events[description].setdefault(log.part, set()).add(str(record.get("event")))
+    return FollowedRequests(events, has_trace_id)
 
 
-def follower_of(system: Installation, day: ExpectedLogs) -> Callable[[Deadline], FollowedRequests]:
-    """An observation for `eventually`: a line may be written late."""
-    return lambda _: follow(system, day)
+def follower_of(system: Installation, expected: ExpectedLogs) -> Callable[[Deadline], FollowedRequests]:
+    """Return a poll function for `eventually` that searches the logs for the requests, since lines may come late."""
+    return lambda _: follow(system, expected)
 
 
-def can_be_followed(day: ExpectedLogs) -> ComplaintMatcher[FollowedRequests]:
-    titles = day.format.titles
+def can_be_followed(expected: ExpectedLogs) -> ComplaintMatcher[FollowedRequests]:
+    """Match if every service that handled a request logged its ID and events, and the trace ID was logged too."""
+    titles = expected.format.titles
 
-    def complaints(found: FollowedRequests) -> list[str]:
-        missing = []
-        for what, request in day.requests.items():
-            known = found.known.get(what, {})
-            missing += [
-                f"{what} cannot be found in the log of {titles.get(part, part)} under its request ID"
-                for part in sorted(set(request.parts) - set(known))
-            ]
-            for part, events in request.events.items():
-                lacking = events - known.get(part, events)
-                missing += [f"{part}: {', '.join(sorted(lacking))} without the request ID of {what}"] if lacking else []
-        return missing + ([] if found.traced else ["the trace ID sent with the request is not in the logs"])
+    def complaints(logged: FollowedRequests) -> list[str]:
+        problems: list[str] = []
+        for description, request in expected.requests.items():
+            events_by_workload = logged.known.get(description, {})
+            for workload in sorted(set(request.parts) - set(events_by_workload)):
+                title = titles.get(workload, workload)
+                problems.append(f"{description} cannot be found in the log of {title} under its request ID")
+            for workload, required_events in request.events.items():
+                missing_events = required_events - events_by_workload.get(workload, required_events)
+                if missing_events:
+                    names = ", ".join(sorted(missing_events))
+                    problems.append(f"{workload} did not log {names} with the request ID of {description}")
+        if not logged.traced:
+            problems.append("the trace ID sent with the request is not in the logs")
+        return problems
 
-    return without_complaints("each request found by its ID in every service that it went through", complaints)
+    return without_complaints("each request's ID in the log of every service that handled it", complaints)
 
 
-def name_nobody(day: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
-    """Matches logs without the scenario's personal names. Raises Unknown when its requests are not in them."""
+def name_nobody(expected: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
+    """Match logs that contain no customer's name. Raises Unknown if the scenario's requests are not in them."""
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
-        if not day.people or not all(any(one.id in log.text for log in logs) for one in day.requests.values()):
+        def is_logged(request: LoggedRequest) -> bool:
+            return any(request.id in log.text for log in logs)
+
+        if not expected.people or not all(is_logged(request) for request in expected.requests.values()):
             raise Unknown("the scenario's requests are not in the logs, so the absence of names proves nothing")
-        named = [log for log in logs if any(person in log.text for person in day.people)]
-        return [f"a customer is named in the log of the {log.title} ({log.pod})" for log in named]
+        problems: list[str] = []
+        for log in logs:
+            if any(person in log.text for person in expected.people):
+                problems.append(f"a customer is named in the log of the {log.title} ({log.pod})")
+        return problems
 
-    return without_complaints("no customer in any line", complaints)
+    return without_complaints("no customer's name in any log line", complaints)
 
 
-def have_the_agreed_fields(day: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
-    agreed, version, services = day.format, day.version, day.services
+def have_the_agreed_fields(expected: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
+    """Match if every line of the system's own services has the log format. Raises Unknown if one logged nothing."""
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
-        own = [log for log in logs if log.own]
-        silent = sorted(set(services) - {log.part for log in own if log.text.strip()})
-        if silent:
-            raise Unknown(f"no line of {', '.join(silent)} could be read")
-        found: Counter[str] = Counter()
-        for log in own:
+        service_logs = [log for log in logs if log.own]
+        silent_services = sorted(set(expected.services) - {log.part for log in service_logs if log.text.strip()})
+        if silent_services:
+            raise Unknown(f"no log line of {', '.join(silent_services)} could be read")
+        problems: Counter[str] = Counter()
+        for log in service_logs:
+            service = expected.services.get(log.part, "")
             for line in log.lines():
-                found.update(_wrong_fields(agreed, log, line, version, services.get(log.part, "")))
-        return [f"{text} ({times} lines)" for text, times in found.items()]
+                problems.update(_line_problems(expected.format, log, line, expected.version, service))
+        return [f"{problem} ({count} lines)" for problem, count in problems.items()]
 
-    return without_complaints("every line with the agreed fields", complaints)
-
-
-_QUOTED = 20  # characters of a line that are quoted
+    return without_complaints("the required fields in every log line", complaints)
 
 
-def _wrong_fields(agreed: LogFormat, log: ContainerLog, line: str, version: str, service: str) -> list[str]:
-    if log.part in agreed.other_lines and agreed.other_lines[log.part].match(line):
+_MAX_QUOTED_CHARS = 20
+
+
+def _line_problems(log_format: LogFormat, log: ContainerLog, line: str, version: str, service: str) -> list[str]:
+    """Describe each way in which a log line violates the format. An empty `version` or `service` is not checked."""
+    if log.part in log_format.other_lines and log_format.other_lines[log.part].match(line):
         return []
-    record, name = parsed(line), log.title
+    record = parsed(line)
     if not record:
-        return [f"a line of {name} is no JSON object, it begins with {line.split()[0][:_QUOTED]!r}"]
-    wanted = [*agreed.fields, *agreed.further_fields(log.part, str(record.get("event")))]
-    found = [f"{name}: a line {record.get('event')} lacks {key}" for key in wanted if key not in record]
-    truths = {"pod": log.pod, "service": service, "version": version}
-    found += [f"{name}: {key} is not {value}" for key, value in truths.items() if value and record.get(key) != value]
-    found += [] if record.get("level") in agreed.levels else [f"{name}: {record.get('level')} is no level"]
-    return found + ([] if _is_timestamp(record.get("ts")) else [f"{name}: a line without a timestamp with time zone"])
+        first_word = line.split()[0][:_MAX_QUOTED_CHARS]
+        return [f"a log line of {log.title} is not a JSON object: it begins with {first_word!r}"]
+
+    problems: list[str] = []
+    event = str(record.get("event"))
+    for key in (*log_format.fields, *log_format.further_fields(log.part, event)):
+        if key not in record:
+            problems.append(f"{log.title}: a log line for the event {event} lacks {key}")
+    expected_values = {"pod": log.pod, "service": service, "version": version}
+    for key, value in expected_values.items():
+        if value and record.get(key) != value:
+            problems.append(f"{log.title}: the log field {key} is not {value}")
+    if record.get("level") not in log_format.levels:
+        problems.append(f"{log.title}: {record.get('level')} is not a valid log level")
+    if not _is_timestamp(record.get("ts")):
+        problems.append(f"{log.title}: the log field ts is not a timestamp with time zone")
+    return problems
 
 
 def _is_timestamp(text: Any) -> bool:
+    """Return whether a value is an ISO 8601 timestamp with a time zone."""
     try:
         return datetime.fromisoformat(str(text)).tzinfo is not None
     except ValueError:

@@ -19,53 +19,63 @@ from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
 _REVERT_S = 600.0
-_CALM_S = 1.0  # of steady state required afterwards; short, because every pod shut down gracefully
-_ASKED = "holdfast.dev/settings"  # annotation that forces new pods even if no value changes
+_STEADY_S = 1.0  # how long the system must be stable afterwards; short, because every pod shut down gracefully
+_ROLLOUT_ANNOTATION = "holdfast.dev/settings"  # forces new pods even if no value changes
 
 _Hook = TypeVar("_Hook", bound=Callable[..., Any])
 
 
-def change_of(part: str | Select, only: str = "") -> Hit:
-    """The record of `change`."""
-    return Hit(means.RELEASE, Whom.WORKLOAD, part, _REVERT_S, only)
+def change_of(workload: str | Select, only: str = "") -> Hit:
+    """Return the declaration that a step rolls out this workload with `change`, for the guards and the fault plan.
 
-
-def changes_settings(part: str) -> Callable[[_Hook], _Hook]:
-    """Declare that a hook of an installation calls `change` for this workload."""
-    return describes([change_of(part)])
-
-
-def change(world: World, part: str, settings: Mapping[str, str], what: str, *, at_once: bool = False) -> None:
-    """Rolls the workload out with these variables; returns when the system serves again.
-
-    They override values from ConfigMaps. A second change replaces the first.
-    `at_once`: do not wait for the old pods to go, for callers that address the new pods directly.
+    `only` describes the condition under which the step does so. It is empty if the step always does.
     """
-    system, ready = world.installation, injector(world)
-    entry = system.profile.entry(part)
+    return Hit(means.RELEASE, Whom.WORKLOAD, workload, _REVERT_S, only)
+
+
+def changes_settings(workload: str) -> Callable[[_Hook], _Hook]:
+    """Return a decorator that declares that an installation's method overrides this workload's environment."""
+    return describes([change_of(workload)])
+
+
+def change(
+    world: World, workload: str, settings: Mapping[str, str], description: str, *, at_once: bool = False
+) -> None:
+    """Roll out the workload with these environment variables, and wait until the system serves requests again.
+
+    The variables override values from ConfigMaps. A second call replaces the first change. With `at_once`, do not wait
+    for the old pods to terminate, which suits callers that address the new pods directly.
+    """
+    system, fault_injector = world.installation, injector(world)
+    entry = system.profile.entry(workload)
     env = [{"name": name, "value": value} for name, value in settings.items()]
-    body = {
-        "metadata": {"annotations": {_ASKED: secrets.token_hex(4)}},
+    patch = {
+        "metadata": {"annotations": {_ROLLOUT_ANNOTATION: secrets.token_hex(4)}},
         "spec": {"containers": [{"name": entry.container, "env": env}]},
     }
-    if earlier := _active_change(world, entry.name):
-        earlier.change, earlier.what = body, what
-        earlier.inject(system.cluster)
+    if active_change := _active_change(world, entry.name):
+        active_change.change, active_change.what = patch, description
+        active_change.inject(system.cluster)
     else:
-        ready.inject(Released(system.namespace, entry.name, body, what, _REVERT_S), [], [], calm=_CALM_S)
+        fault_injector.inject(
+            Released(system.namespace, entry.name, patch, description, _REVERT_S), [], [], calm=_STEADY_S
+        )
 
-    def look(_: Deadline) -> Sequence[str]:
-        seen = look_at(system, part)
-        whole = rolled_out(seen.body) and (at_once or not any(pod.leaving for pod in seen.pods))
-        return system.unserved() if whole else [str(seen)]
+    def poll_problems(_: Deadline) -> Sequence[str]:
+        """Describe the unfinished rollout, or else whatever does not serve requests yet."""
+        rollout = look_at(system, workload)
+        is_finished = rolled_out(rollout.body) and (at_once or not any(pod.leaving for pod in rollout.pods))
+        return system.unserved() if is_finished else [str(rollout)]
 
-    working: ComplaintMatcher[Sequence[str]] = without_complaints("working with the new settings", lambda wrong: wrong)
-    reason = f"The {part} does not work with other settings ({what})"
-    world.eventually(look, working, FULL_STRENGTH_S, reason, must_take_it=True)
+    is_serving: ComplaintMatcher[Sequence[str]] = without_complaints(
+        "a workload that serves requests with the new settings", lambda problems: problems
+    )
+    reason = f"The {workload} does not work after its settings were changed ({description})"
+    world.eventually(poll_problems, is_serving, FULL_STRENGTH_S, reason, must_take_it=True)
 
 
 def _active_change(world: World, deployment: str) -> Released | None:
-    """Return the change that this Deployment already has, if any."""
+    """Return the rollout fault that is already active on this Deployment, if any."""
     for injection in ScenarioFaults(world).active():
         if isinstance(injection.fault, Released) and injection.fault.deployment == deployment:
             return injection.fault

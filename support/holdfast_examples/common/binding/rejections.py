@@ -9,10 +9,11 @@ from typing import ClassVar
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, format_value, throughout, without_complaints
 from holdfast.plugin.checks import Forbidden, HttpResponses, RejectionReason
+from holdfast_examples.common.binding.responses import describe_status
 
 _POLL_S = 1.0  # between two checks that nothing has changed
 _SENTENCE = re.compile(r"[A-Z]\w*( \S+){2,}\.")  # at least three words
-_TECHNICAL = re.compile(r"\S*(?:://|\d\.\d|:\d|\w[_(.]\w|[a-z][A-Z]|Error|Exception|[\[\]{}<>=])\S*")
+_TECHNICAL_DETAIL = re.compile(r"\S*(?:://|\d\.\d|:\d|\w[_(.]\w|[a-z][A-Z]|Error|Exception|[\[\]{}<>=])\S*")
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,21 +22,22 @@ class InvalidRequest:
 
     what: str  # describes the request, as the subject of a sentence
     answer: HttpResponse
-    consequence: str = ""  # the complaint if the request was accepted
+    consequence: str = ""  # the failure message if the request was accepted
 
     def complaints(self, reason: RejectionReason) -> list[str]:
-        """Describe the response, unless it is a rejection for this reason."""
+        """Return a failure message, or an empty list if the request was rejected for this reason."""
         response = self.answer
         if reason.matches(response):
             return []
         if 200 <= response.status < 300:
             return [self.consequence or f"{self.what} was accepted: {response.method} {response.path}"]
-        outcome = f"{self.what} was answered {response.status or 'not at all'}"
-        return [f"{outcome}, which is no refusal because {reason.text}: {response.describe_error()}"]
+        outcome = f"{self.what} {describe_status(response)}"
+        return [f"{outcome}, but should have been rejected because {reason.text}: {response.describe_error()}"]
 
 
 def _no_snapshot() -> Sequence[str]:
-    raise Unknown("no step has noted what was stored before")
+    """Raise Unknown. This is the default for requests that have no earlier snapshot of the data to compare with."""
+    raise Unknown("no earlier step took a snapshot of the stored data, so changes cannot be detected")
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,10 +53,12 @@ class InvalidRequests(Forbidden):
         return f"{self.what}, {len(self.tried)} times"
 
     def title(self) -> str:
+        """Return a description of the requests, for the start of a failure message."""
         return self.what
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
-        if not self.tried:  # which would prove nothing
+        """Return a failure message for each request that was not rejected for this reason."""
+        if not self.tried:  # passing without any request would prove nothing
             return [f"not attempted: {self.what}"]
         complaints = []
         for request in self.tried:
@@ -66,27 +70,31 @@ class InvalidRequests(Forbidden):
 class RequestBatch(HttpResponses, Forbidden):
     """The responses to one kind of request. When response times are judged, a rejection counts as a response."""
 
-    late_headline: ClassVar[str] = "Not everybody had an answer in time"
+    late_headline: ClassVar[str] = "Not every request got a response in time"
     what: str  # as the subject of a sentence
     answers: Sequence[HttpResponse]
 
     def __str__(self) -> str:
         statuses = sorted({response.status for response in self.answers})
-        return f"{self.what}: {len(self.answers)} answers {format_value(statuses)}"
+        return f"{self.what}: {len(self.answers)} responses with the statuses {format_value(statuses)}"
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
+        """Describe each request that got no response, or took longer than `limit` seconds."""
         if not self.answers:
             return ["no request was sent"]
         problems = []
         for response in self.answers:
             if response.error or response.seconds > limit:
-                problems.append(f"{response.path}: {response.error or 'an answer'} after {response.seconds:.2f} s")
+                outcome = response.error or "responded"
+                problems.append(f"{response.path}: {outcome} after {response.seconds:.2f} s")
         return problems
 
     def title(self) -> str:
+        """Return a description of the requests, for the start of a failure message."""
         return self.what
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
+        """Return a failure message for each request that was not rejected for this reason."""
         if not self.answers:
             return ["no request was sent"]
         complaints = []
@@ -96,7 +104,7 @@ class RequestBatch(HttpResponses, Forbidden):
 
 
 def is_explained() -> ComplaintMatcher[HttpResponses]:
-    """Match error responses that each have a sentence for customers, an error code and the request ID."""
+    """Match error responses that each have a plain message for customers, an error code and the request ID."""
 
     def complaints(requests: HttpResponses) -> list[str]:
         if not requests.answers:
@@ -104,29 +112,30 @@ def is_explained() -> ComplaintMatcher[HttpResponses]:
         problems = []
         for response in requests.answers:
             for problem in _message_problems(response):
-                problems.append(f"{response.path} was answered {problem}")
+                problems.append(f"{response.path} responded {problem}")
         return problems
 
-    return without_complaints("a clear sentence, its code and the number of the request", complaints)
+    return without_complaints("a clear error message, an error code and the request ID", complaints)
 
 
-def _message_problems(answer: HttpResponse) -> Iterator[str]:
-    sentence = str(answer.json_field("error.message") or "")
-    if not _SENTENCE.fullmatch(sentence):
-        yield f"without a clear sentence: {sentence or answer.text!r}"
-    elif technical := _TECHNICAL.search(sentence):
-        yield f"with technical details ({technical[0]}): {sentence}"
-    if not answer.json_field("error.code") or answer.json_field("requestId") != answer.request_id:
-        yield "without a code, or without its number"
+def _message_problems(response: HttpResponse) -> Iterator[str]:
+    """Yield what is wrong with an error response, as phrases that complete "<path> responded ..."."""
+    message = str(response.json_field("error.message") or "")
+    if not _SENTENCE.fullmatch(message):
+        yield f"without a clear error message: {message or response.text!r}"
+    elif technical := _TECHNICAL_DETAIL.search(message):
+        yield f"with technical details ({technical[0]}): {message}"
+    if not response.json_field("error.code") or response.json_field("requestId") != response.request_id:
+        yield "without an error code, or without the request ID"
 
 
 def is_refused_because(reason: RejectionReason) -> ComplaintMatcher[Forbidden]:
     """Match an attempt that was rejected for this reason."""
-    return without_complaints(f"a refusal because {reason.text}", lambda attempt: attempt.complaints(reason))
+    return without_complaints(f"a rejection because {reason.text}", lambda attempt: attempt.complaints(reason))
 
 
 def demand_unchanged(attempt: InvalidRequests) -> None:
     """Raise Broken if the stored data differs from before the attempt, now or within its `settles_s`."""
-    unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("everything stored as before", list)
-    reason = f"{attempt.what} has changed what is stored"
+    unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("no change to the stored data", list)
+    reason = f"{attempt.what} changed the stored data"
     throughout(lambda _: attempt.changes(), unchanged, attempt.settles_s, reason, every=_POLL_S)

@@ -5,9 +5,14 @@ from __future__ import annotations
 from holdfast import ComplaintMatcher, HttpResponse, without_complaints
 
 
-def wrong_status(answer: HttpResponse) -> str:
+def describe_status(response: HttpResponse) -> str:
+    """Return the outcome of a request as a verb phrase: "returned 503" or "got no response"."""
+    return f"returned {response.status}" if response.status else "got no response"
+
+
+def wrong_status(response: HttpResponse) -> str:
     """Describe a response that has an unexpected status."""
-    return f"{answer.method} {answer.path} was answered {answer.status or 'not at all'}: {answer.describe_error()}"
+    return f"{response.method} {response.path} {describe_status(response)}: {response.describe_error()}"
 
 
 def answered(status: int, *others: int) -> ComplaintMatcher[HttpResponse]:
@@ -17,4 +22,5 @@ def answered(status: int, *others: int) -> ComplaintMatcher[HttpResponse]:
     def complaints(response: HttpResponse) -> list[str]:
         return [] if response.status in expected else [wrong_status(response)]
 
-    return without_complaints(f"an answer {' or '.join(map(str, expected))}", complaints)
+    statuses = " or ".join(map(str, expected))
+    return without_complaints(f"a response with status {statuses}", complaints)

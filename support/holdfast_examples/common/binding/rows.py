@@ -14,19 +14,22 @@ from holdfast.plugin.traffic import StoredRow, row_of_write
 Row = Mapping[str, Any]
 
 
-def differences(wanted: Row, seen: Row, names: Sequence[str]) -> list[str]:
+def differences(expected: Row, actual: Row, names: Sequence[str]) -> list[str]:
     """Describe each of these fields whose values differ. Notation does not count, so "1.50" equals 1.5."""
     return [
-        f"{name} is {_describe(seen.get(name))} instead of {_describe(wanted.get(name))}"
+        f"{name} is {_describe(actual.get(name))} instead of {_describe(expected.get(name))}"
         for name in names
-        if plain(wanted.get(name)) != plain(seen.get(name))
+        if plain(expected.get(name)) != plain(actual.get(name))
     ]
 
 
 def row_of_item(
     text: str, ledger: str, item: str, quantity: int, facts: Mapping[str, str] | None = None
 ) -> StoredRow | None:
-    """Return the write behind a stored sale, or None if its note `text` is not of this ledger."""
+    """Convert a stored sale to the row that the data-loss check compares with the write that created it.
+
+    `text` is the marker that the write probe stored with the sale. Return None if it belongs to another ledger.
+    """
     return row_of_write(text, ledger, {"item": item, "quantity": str(quantity)}, facts)
 
 
@@ -52,6 +55,7 @@ def plain(value: Any) -> Any:
 
 
 def _describe(value: Any) -> str:
+    """Format a value for a message, with "missing" for None and "empty" for an empty string."""
     if value is None:
         return "missing"
     return str(value) or "empty"

@@ -1,4 +1,4 @@
-"""Sales in any system: whether their sums are right, what is left, and who got the last pieces."""
+"""Checks for any example that sells goods: totals, remaining stock, and concurrent sales of the last pieces."""
 
 from __future__ import annotations
 
@@ -11,100 +11,105 @@ from holdfast.plugin.checks import Comparison
 
 
 class Sale:
-    """A sale that somebody tried to make."""
+    """An attempted sale, which can be compared with the database."""
 
     def beside_stored(self, world: World) -> Comparison:
-        """See Confirmed."""
+        """Compare the sale as it was confirmed to the customer with the sale as it is stored."""
         raise NotImplementedError
 
 
 class PricedSale:
-    """A sale whose sums are known before it is made."""
+    """A sale whose correct amounts are known in advance."""
 
     def wrong_sums(self, total: Decimal) -> Sequence[str]:
-        """Where the system says or has stored another sum. Raises Unknown when the sale cannot cost this total."""
+        """Describe each reported or stored amount that is wrong. Raises Unknown if the sale cannot cost `total`."""
         raise NotImplementedError
 
 
 def costs(total: Decimal) -> ComplaintMatcher[PricedSale]:
-    """Matches a sale whose sums are right to the cent wherever they stand."""
-    return without_complaints(f"a sale for {total}, right to the cent everywhere", lambda sale: sale.wrong_sums(total))
+    """Match a sale with this total, whose reported and stored amounts are all correct to the cent."""
+    return without_complaints(f"a sale for {total}, with every amount exact", lambda sale: sale.wrong_sums(total))
 
 
 @dataclass(frozen=True, slots=True)
 class Remaining:
-    """How many pieces are left, as the system shows it and as it is stored."""
+    """A product's stock level: before the sale, as the API shows it now, and as the database stores it now."""
 
     before: int
     shown: int
     stored: int
-    causes: Sequence[str] = ()  # what does not add up, where the system can tell
+    causes: Sequence[str] = ()  # inconsistencies in the stock records, if the binding can detect them
 
     def __str__(self) -> str:
         return f"{self.shown} shown, {self.stored} stored ({self.before} before)"
 
 
-CountStock = Callable[[World], Remaining]  # of the goods that the scenario is about
+CountStock = Callable[[World], Remaining]  # reads the stock of the scenario's product
 
 
 def leaves(number: int) -> ComplaintMatcher[Remaining]:
-    """Matches when so many pieces are left, by both accounts."""
+    """Match if both the API and the database report that `number` pieces are in stock."""
 
-    def complaints(left: Remaining) -> list[str]:
-        if left.shown == left.stored == number:
+    def complaints(stock: Remaining) -> list[str]:
+        if stock.shown == stock.stored == number:
             return []
-        if left.shown == left.stored == left.before and number < left.before:
-            return [f"stock unchanged after a confirmed sale: {left}"]
-        return [*left.causes, str(left)]
+        if stock.shown == stock.stored == stock.before and number < stock.before:
+            return [f"stock unchanged after a confirmed sale: {stock}"]
+        return [*stock.causes, str(stock)]
 
-    return without_complaints(f"{number} left, in the system and in its database", complaints)
+    return without_complaints(f"{number} left in stock, in both the API and the database", complaints)
 
 
-def demand_back(world: World, count: CountStock, number: int, limit: float) -> None:
-    """Ends what was broken; raises Broken unless so many pieces are left `limit` s after that."""
+def demand_back(world: World, read_stock: CountStock, number: int, limit: float) -> None:
+    """Wait for the faults to end. Raise Broken unless the stock then returns to `number` within `limit` seconds."""
     ScenarioFaults(world).wait_for_end()
-    world.eventually(lambda _: count(world), leaves(number), limit, f"There should be {number} left again")
+    world.eventually(lambda _: read_stock(world), leaves(number), limit, f"The stock did not return to {number}")
 
 
 class ConcurrentSales:
-    """What customers were told who all wanted the same goods at the same moment."""
+    """The responses to customers who all tried to buy the same product at the same moment."""
 
     @property
     def stock(self) -> int:
-        """How many pieces there were."""
+        """The number of pieces that were in stock before the sales."""
         raise NotImplementedError
 
     @property
     def numbers(self) -> Sequence[str]:
-        """The numbers of the confirmed sales."""
+        """The IDs of the confirmed sales."""
         raise NotImplementedError
 
     @property
     def causes(self) -> Sequence[str]:
-        """Why the others were not confirmed."""
+        """The error message of each sale that was not confirmed."""
         raise NotImplementedError
 
     def misled(self, world: World) -> Sequence[str]:
-        """Who got nothing and was not told how many are left, and what such a sale has left behind."""
+        """Describe the rejections that did not state the remaining stock, and any data that rejected sales left."""
         raise NotImplementedError
 
 
 def confirms_exactly(number: int) -> ComplaintMatcher[ConcurrentSales]:
-    """Matches when so many sales were confirmed, each under a number of its own."""
+    """Match if exactly `number` sales were confirmed, each with a unique ID."""
 
-    def complaints(seen: ConcurrentSales) -> list[str]:
-        confirmed, found = len(seen.numbers), []
-        if confirmed > seen.stock:
-            found.append(f"more pieces sold than were in stock: {confirmed} of {seen.stock}")
+    def complaints(sales: ConcurrentSales) -> list[str]:
+        problems: list[str] = []
+        confirmed = len(sales.numbers)
+        if confirmed > sales.stock:
+            problems.append(f"more pieces sold than were in stock: {confirmed} of {sales.stock}")
         elif confirmed != number:
-            found.append(f"{confirmed} sales were confirmed, the others: {'; '.join(sorted(set(seen.causes)))}")
-        if (different := len(set(seen.numbers))) != confirmed:
-            found.append(f"{confirmed} confirmed sales share {different} numbers")
-        return found
+            errors = "; ".join(sorted(set(sales.causes)))
+            problems.append(f"{confirmed} sales were confirmed, and the others failed with: {errors}")
+        unique_ids = len(set(sales.numbers))
+        if unique_ids != confirmed:
+            problems.append(f"{confirmed} confirmed sales share {unique_ids} IDs")
+        return problems
 
-    return without_complaints(f"exactly {number} confirmed sales under different numbers", complaints)
+    return without_complaints(f"exactly {number} confirmed sales, each with a unique ID", complaints)
 
 
 def tell_that_too_few_are_left(world: World) -> ComplaintMatcher[ConcurrentSales]:
-    """Matches when each refusal names what is left and what was asked for, and only confirmed sales are stored."""
-    return without_complaints("refusals that name what is left, and leave no trace", lambda seen: seen.misled(world))
+    """Match if each rejection states the available and requested quantities, and only confirmed sales are stored."""
+    return without_complaints(
+        "rejections that state the remaining stock and store no sale", lambda sales: sales.misled(world)
+    )

@@ -1,4 +1,4 @@
-"""Connects the examples to the shared fault steps: aims them, and reads what they have recorded.
+"""Connects the examples to the shared fault steps: chooses their targets, and reads what they have recorded.
 
 Uses holdfast's internal modules, because the records and actions of those steps are not public.
 """
@@ -22,7 +22,7 @@ from holdfast.scenario.traffic.traffic_guard import guard_of
 
 
 def aim_at(world: World, pod_name: str) -> None:
-    """Make the next step that deletes a pod of this pod's workload choose this one."""
+    """Choose the pod that the next pod-deleting step for its workload will delete."""
     world.things.put(replacement.Busy(pod_name))
 
 
@@ -43,7 +43,7 @@ def kill_all_pods(world: World, workloads: Sequence[Workload]) -> None:
 
 
 def hanging_victim(name: str, workload: str) -> Victim:
-    """Return the words for "<name> hangs", which freezes the main process of one pod of the workload."""
+    """Return a fault target for the step "<name> hangs", which freezes the main process of one pod of the workload."""
     hit = Hit(means.FREEZE_PROCESS, Whom.ONE, workload, liveness.HANGS_S)
     return Victim(name, {"hangs": remember(liveness.hang, workload).hitting(hit)})
 
@@ -73,11 +73,11 @@ class ProxiedCalls:
     service: str
 
     def hit(self, seconds: float = 0.0) -> Hit:
-        """Describe the fault that `disturb` injects."""
+        """Return the declaration that a step disrupts these calls, for the guards and the fault plan."""
         return calls_to(self.service, seconds)
 
     def disturb(self, world: World, plan: str, seconds: float) -> None:
-        """Apply a plan of the proxy, such as "kind=status,arg=500", for this long."""
+        """Make the proxy inject a fault, such as "kind=status,arg=500", into these calls for `seconds`."""
         proxy_faults.disturb(world, self.service, plan, seconds)
 
     def recorded(self, system: Installation) -> Sequence[Mapping[str, Any]]:

@@ -1,4 +1,4 @@
-"""Gives the examples access to what only PostgreSQL and Redis have.
+"""Gives the examples access to the features that are specific to PostgreSQL and Redis.
 
 Uses holdfast's internal modules, because the classes of the shipped stores are not public.
 """
@@ -22,16 +22,16 @@ REDIS_ERRORS = (ObserverError, RespError)  # no reply, or an error reply
 
 
 class OnPostgresAndRedis(Installation):
-    """Its bindings may use what only these technologies have."""
+    """An installation whose database is known to be PostgreSQL, and whose cache is known to be Redis."""
 
     @property
     def database(self) -> PostgresStore:
-        """The only PostgreSQL."""
+        """The profile's only PostgreSQL store."""
         return self.the(PostgresStore)
 
     @property
     def cache(self) -> RedisStore:
-        """The only Redis."""
+        """The profile's only Redis store."""
         return self.the(RedisStore)
 
 

@@ -17,13 +17,13 @@ from holdfast_examples.common.binding import log_checks
 from holdfast_examples.common.binding.log_checks import LogFormat
 
 LOG_DELAY_S = logs.WRITTEN_S
-_ABSENT_S = 2.0  # for which a request must stay out of a log: its line would have been written by then
+_ABSENT_S = 2.0  # how long a request must stay out of a log; its line would have been written by then
 
 Series = Mapping[tuple[str, str], float]  # the name of a metric and its labels as text -> its value
 
 
 def json_lines(text: str, containing: str = "") -> list[Mapping[str, Any]]:
-    """Parse the lines of a log that contain this text, and leave out those that are no JSON object."""
+    """Parse the log lines that contain the text `containing`. Skip those that are not JSON objects."""
     records = [logs.parsed(line) for line in text.splitlines() if containing in line]
     return [record for record in records if record]
 
@@ -53,7 +53,10 @@ def require_not_logged(system: Installation, responses: TimedResponses, workload
 
 
 def secrets_with(system: Installation, values: Iterable[str], description: str) -> Mapping[str, str]:
-    """Map these values, and those of every Secret in the namespace, to their descriptions. All are masked."""
+    """Return the secrets to search the logs for, as a mapping from value to description.
+
+    They are `values` and the values of every Secret in the namespace. All of them are masked in the report.
+    """
     return secrets_in_logs.all_secrets(system, dict.fromkeys(values, description))
 
 

@@ -4,7 +4,7 @@
   value: false
 - op: add
   path: /spec/template/spec/dnsConfig
-  # Watchers resolve names inside their event loop: a slow answer would put them into their protective mode.
+  # Sentinels resolve names inside their event loop, so a slow DNS response would put them into TILT mode.
   value: {options: [{name: ndots, value: "2"}, {name: timeout, value: "1"}, {name: attempts, value: "2"}]}
 - op: add
   path: /spec/template/spec/containers/0/imagePullPolicy

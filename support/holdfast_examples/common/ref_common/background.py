@@ -1,4 +1,4 @@
-"""What a program does beside its answers."""
+"""Background tasks that a service runs while it serves requests."""
 
 import asyncio
 import logging
@@ -10,33 +10,33 @@ from ref_common import log
 
 @asynccontextmanager
 async def again_and_again(work: Callable[[], Awaitable[None]], pause_s: float) -> AsyncIterator[None]:
-    """Do something in the background, whatever becomes of it, with a pause after each time."""
+    """Run `work` repeatedly in the background during the block, `pause_s` apart. Log its errors and carry on."""
 
-    async def go_on() -> None:
+    async def repeat_forever() -> None:
         while True:
             try:
                 await work()
-            except Exception as error:  # the database may be away, or a service
+            except Exception as error:  # the database or another service may be down
                 message = f"{work.__name__} goes on in {pause_s:g} s"
                 log.event("work_interrupted", message, logging.WARNING, reason=type(error).__name__)
             await asyncio.sleep(pause_s)
 
-    task = asyncio.create_task(go_on())
+    task = asyncio.create_task(repeat_forever())
     yield
     task.cancel()
     await asyncio.wait([task])
 
 
-_later: set[asyncio.Task[None]] = set()
+_delayed_tasks: set[asyncio.Task[None]] = set()
 
 
 def later(work: Callable[[], Awaitable[object]], pause_s: float) -> None:
-    """Do something once, after a pause."""
+    """Run `work` once in the background, after `pause_s` seconds."""
 
-    async def wait() -> None:
+    async def run_after_pause() -> None:
         await asyncio.sleep(pause_s)
         await work()
 
-    task = asyncio.create_task(wait())
-    _later.add(task)  # the loop itself would forget it
-    task.add_done_callback(_later.discard)
+    task = asyncio.create_task(run_after_pause())
+    _delayed_tasks.add(task)  # the event loop keeps only a weak reference
+    task.add_done_callback(_delayed_tasks.discard)

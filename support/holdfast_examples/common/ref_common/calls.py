@@ -8,19 +8,20 @@ from ref_common import request
 
 
 def headers() -> dict[str, str]:
-    """Numbers and trace context of the present request, as HTTP headers or gRPC metadata."""
-    carrier = numbers.headers() if (numbers := request.present.get()) else {}
+    """Return the current request's IDs and trace context, as HTTP headers or gRPC metadata."""
+    request_ids = request.present.get()
+    carrier = request_ids.headers() if request_ids else {}
     propagate.inject(carrier)
     return carrier
 
 
 def client(base_url: str, timeout_s: float, **options: Any) -> httpx.AsyncClient:
-    """One for each service that is called: HTTP/1.1, no proxy of the environment, no hidden second try.
+    """Create the HTTP/1.1 client for one downstream service. It propagates the request IDs and the trace context.
 
-    `options` are those of httpx.
+    It ignores proxy variables in the environment, and never retries. `options` are passed to httpx.
     """
 
-    async def add(outgoing: httpx.Request) -> None:
+    async def add_context_headers(outgoing: httpx.Request) -> None:
         outgoing.headers.update(headers())
 
     return httpx.AsyncClient(
@@ -28,6 +29,6 @@ def client(base_url: str, timeout_s: float, **options: Any) -> httpx.AsyncClient
         timeout=timeout_s,
         http2=False,
         trust_env=False,
-        event_hooks={"request": [add]},
+        event_hooks={"request": [add_context_headers]},
         **options,
     )

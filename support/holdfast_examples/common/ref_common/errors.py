@@ -1,4 +1,4 @@
-"""One form for every answer from status 400."""
+"""The JSON format of all error responses (status 400 and above), and the exception handlers that produce it."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -9,11 +9,11 @@ from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
-WORDS = {404: "not_found", 405: "method_not_allowed", 413: "too_large"}  # what the framework itself refuses
+WORDS = {404: "not_found", 405: "method_not_allowed", 413: "too_large"}  # codes for the framework's own errors
 
 
 class Refusal(Exception):
-    """Ends a request with a status, a stable word, a sentence for people and details for programs."""
+    """Ends a request with an HTTP status, a stable error code, a message for people and details for programs."""
 
     def __init__(
         self, status: int, code: str, message: str, headers: Mapping[str, str] | None = None, **details: Any
@@ -25,34 +25,35 @@ class Refusal(Exception):
 def answer(
     status: int, code: str, message: str, details: dict[str, Any], headers: Mapping[str, str] | None = None
 ) -> JSONResponse:
-    """The answer in the common form, with the numbers of the present request."""
-    numbers = request.present.get()
-    ids = {"requestId": numbers.request_id, "correlationId": numbers.correlation_id} if numbers else {}
-    return JSONResponse({"error": {"code": code, "message": message, "details": details}, **ids}, status, headers)
+    """Build a JSON error response that includes the current request's IDs."""
+    ids = request.present.get()
+    id_fields = {"requestId": ids.request_id, "correlationId": ids.correlation_id} if ids else {}
+    return JSONResponse({"error": {"code": code, "message": message, "details": details}, **id_fields}, status, headers)
 
 
 async def refused(_request: Request, error: Any, /) -> Response:
-    """For a `Refusal`."""
+    """Convert a `Refusal` to its error response."""
     return answer(error.status, error.code, error.message, error.details, error.headers)
 
 
 async def by_framework(_request: Request, error: Any) -> JSONResponse:
-    """For an `HTTPException`: no such page, wrong method."""
-    refusal: HTTPException = error
-    code = WORDS.get(refusal.status_code, "refused")
-    return answer(refusal.status_code, code, str(refusal.detail), {}, refusal.headers)
+    """Convert Starlette's `HTTPException`, such as an unknown path or a wrong method, to an error response."""
+    http_error: HTTPException = error
+    code = WORDS.get(http_error.status_code, "refused")
+    return answer(http_error.status_code, code, str(http_error.detail), {}, http_error.headers)
 
 
 async def unforeseen(_request: Request, _error: Exception) -> JSONResponse:
-    """For everything else; the log has the cause."""
+    """Respond to an unexpected exception with a generic 500. The cause goes only to the log."""
     return answer(500, "internal_error", "The service failed.", {})
 
 
 async def invalid(_request: Request, error: Any) -> JSONResponse:
-    """For a `RequestValidationError` of FastAPI or a `ValidationError` of pydantic: which field, and why."""
-    skipped = 0 if isinstance(error, ValidationError) else 1  # FastAPI says first which part of the request it means
-    fields = [
-        {"field": ".".join(map(str, one["loc"][skipped:] or one["loc"])), "reason": one["msg"]}
-        for one in error.errors()
-    ]
+    """Convert a validation error from FastAPI or pydantic to a 422 response that lists the invalid fields."""
+    # FastAPI starts each location with the part of the request, such as "body".
+    prefix_length = 0 if isinstance(error, ValidationError) else 1
+    fields: list[dict[str, str]] = []
+    for problem in error.errors():
+        location = problem["loc"][prefix_length:] or problem["loc"]
+        fields.append({"field": ".".join(map(str, location)), "reason": problem["msg"]})
     return answer(422, "invalid_request", "The request cannot be accepted as sent.", {"fields": fields})

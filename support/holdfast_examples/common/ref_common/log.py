@@ -1,4 +1,4 @@
-"""One JSON object a line on standard output, from the program and from its libraries."""
+"""Structured logging: the service and its libraries write one JSON object per line to standard output."""
 
 import logging
 import sys
@@ -9,20 +9,24 @@ from pythonjsonlogger.json import JsonFormatter
 from ref_common import request
 from ref_common.settings import Settings
 
-_own = logging.getLogger("service")
+_service_logger = logging.getLogger("service")
 
 
-class _Lines(JsonFormatter):
-    """Adds what every line has to the event's own fields."""
+class _ServiceFormatter(JsonFormatter):
+    """Adds the standard fields, such as the timestamp, pod and request ID, to every log line."""
 
     def __init__(self, settings: Settings) -> None:
         super().__init__()
-        self._who = {"service": settings.service_name, "pod": settings.pod_name, "version": settings.service_version}
+        self._identity = {
+            "service": settings.service_name,
+            "pod": settings.pod_name,
+            "version": settings.service_version,
+        }
 
     def add_fields(self, log_data: dict[str, Any], record: logging.LogRecord, message_dict: dict[str, Any]) -> None:
-        """Build the line; a library's lines have its name as their event."""
+        """Fill `log_data` with the fields of one log line. A library's lines use the logger's name as their event."""
         log_data["ts"] = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
-        log_data |= {"level": record.levelname, **self._who, "event": record.name, "msg": record.getMessage()}
+        log_data |= {"level": record.levelname, **self._identity, "event": record.name, "msg": record.getMessage()}
         log_data |= request.fields()
         super().add_fields(log_data, record, message_dict)
         log_data.pop("message", None)
@@ -30,20 +34,22 @@ class _Lines(JsonFormatter):
 
 
 def start(settings: Settings) -> None:
-    """Set up the log, and say what this program was told, what nobody reads and which defects are switched on."""
+    """Configure logging, then log the settings, any unused environment variables and the active sabotages."""
     handler = logging.StreamHandler(sys.stdout)
-    handler.setFormatter(_Lines(settings))
+    handler.setFormatter(_ServiceFormatter(settings))
     logging.basicConfig(level=logging.WARNING, handlers=[handler], force=True)
-    _own.setLevel(settings.log_level)
+    _service_logger.setLevel(settings.log_level)
     event("settings", "settings in use", settings=settings.told(), unread=settings.unread())
     if settings.sabotage:
         event("sabotage_active", "deliberate defects are active", logging.WARNING, words=sorted(settings.sabotage))
 
 
-def event(name: str, message: str, level: int = logging.INFO, /, **more: Any) -> None:
-    """Write one event with further fields; never a password, token, key, body or query.
+def event(name: str, message: str, level: int = logging.INFO, /, **fields: Any) -> None:
+    """Log an event with additional fields. Never pass a password, token, key, request body or query.
 
-    `exc_info=True` adds the present exception.
+    `exc_info=True` adds the current exception.
     """
-    # In one piece: fields of a line may be called like those that the library has for itself.
-    _own.log(level, message, exc_info=more.pop("exc_info", None), extra={"told": {"event": name, **more}})
+    # Nest the fields under one key, because their names may clash with the attributes of a LogRecord.
+    _service_logger.log(
+        level, message, exc_info=fields.pop("exc_info", None), extra={"told": {"event": name, **fields}}
+    )

@@ -1,4 +1,4 @@
-"""Brings a database to its newest schema; for the init container of the program that owns it."""
+"""Applies SQL migrations. Runs in the init container of the service that owns the database."""
 
 import time
 from collections.abc import Iterable
@@ -8,16 +8,16 @@ import psycopg
 from ref_common import log
 
 PATIENCE_S = 60  # for a database that is still starting
-PAUSE_S = 0.5  # between two attempts to reach it
-MIGRATING = 20_260_103  # number of the lock: another instance may be starting, too
+PAUSE_S = 0.5  # between two connection attempts
+MIGRATING = 20_260_103  # the ID of an advisory lock, because another pod may be starting too
 
 
 def connected(conninfo: str) -> psycopg.Connection:
-    """As soon as the database answers. Raises OperationalError when it has not within a minute."""
+    """Connect to the database, retrying for up to a minute. Raises OperationalError after that."""
     deadline = time.monotonic() + PATIENCE_S
     while True:
         try:
-            return psycopg.connect(conninfo, autocommit=True, connect_timeout=2)  # seconds, the least that there is
+            return psycopg.connect(conninfo, autocommit=True, connect_timeout=2)  # seconds; libpq's minimum
         except psycopg.OperationalError:
             if time.monotonic() > deadline:
                 raise
@@ -25,19 +25,20 @@ def connected(conninfo: str) -> psycopg.Connection:
 
 
 def apply(connection: psycopg.Connection, files: Iterable[Path], upto: str = "999") -> None:
-    """What is missing of these files, each in one transaction; their names begin with a version of three digits.
+    """Apply the pending migration files up to version `upto`, each in its own transaction.
 
-    The first mistake raises. Nobody else migrates until the connection is closed.
+    File names start with a three-digit version. The first error is raised. An advisory lock keeps other pods from
+    migrating until the connection is closed.
     """
     connection.execute("SELECT pg_advisory_lock(%s)", [MIGRATING])
     connection.execute(
         "CREATE TABLE IF NOT EXISTS schema_migrations"
         " (name text PRIMARY KEY, version text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now())"
     )
-    done = {name for (name,) in connection.execute("SELECT name FROM schema_migrations")}
+    applied = {name for (name,) in connection.execute("SELECT name FROM schema_migrations")}
     for file in sorted(files, key=lambda file: file.name):
         version = file.name[:3]
-        if file.stem in done or version > upto:
+        if file.stem in applied or version > upto:
             continue
         with connection.transaction():
             connection.execute(file.read_text())

@@ -1,4 +1,4 @@
-"""For services in plain Starlette: what is read, and how it is answered."""
+"""Request parsing and JSON responses for services that use plain Starlette."""
 
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
@@ -14,38 +14,41 @@ from starlette.routing import BaseRoute
 S = TypeVar("S", bound=BaseModel)
 
 
-def application(routes: Sequence[BaseRoute], *needs: AbstractAsyncContextManager[Any]) -> Starlette:
-    """An application whose `needs` are open while it serves."""
+def application(routes: Sequence[BaseRoute], *resources: AbstractAsyncContextManager[Any]) -> Starlette:
+    """Create a Starlette application that opens `resources` at startup and closes them at shutdown."""
 
     @asynccontextmanager
     async def lifespan(_app: Starlette) -> AsyncIterator[None]:
-        async with AsyncExitStack() as opened:
-            for need in needs:
-                await opened.enter_async_context(need)
+        async with AsyncExitStack() as stack:
+            for resource in resources:
+                await stack.enter_async_context(resource)
             yield
 
     return Starlette(routes=routes, lifespan=lifespan)
 
 
-async def read(request: Request, shape: type[S]) -> S:
-    """The request's body. Raises Refusal 422 that names every field that is wrong."""
-    return taken(shape, await request.body())
+async def read(request: Request, model: type[S]) -> S:
+    """Parse the request's JSON body into a model. Raises a 422 `Refusal` that lists the invalid fields."""
+    return taken(model, await request.body())
 
 
-def taken(shape: type[S], given: bytes | Mapping[str, Any], status: int = 422) -> S:
-    """What was given, as JSON or piece by piece, in its shape. Raises Refusal that names every field that is wrong."""
+def taken(model: type[S], data: bytes | Mapping[str, Any], status: int = 422) -> S:
+    """Validate JSON bytes or a mapping against a model. Raises a `Refusal` that lists the invalid fields."""
     try:
-        return shape.model_validate_json(given) if isinstance(given, bytes) else shape.model_validate(given)
+        return model.model_validate_json(data) if isinstance(data, bytes) else model.model_validate(data)
     except ValidationError as error:
-        fields = [{"field": ".".join(map(str, one["loc"])) or "body", "reason": one["msg"]} for one in error.errors()]
+        fields: list[dict[str, str]] = []
+        for problem in error.errors():
+            location = ".".join(map(str, problem["loc"]))
+            fields.append({"field": location or "body", "reason": problem["msg"]})
         raise invalid(*fields, status=status) from None
 
 
 def invalid(*fields: dict[str, str], status: int = 422) -> Refusal:
-    """For a request that is wrong whatever the data are."""
+    """Return the error for a malformed request. Each of `fields` has the keys "field" and "reason"."""
     return Refusal(status, "invalid_request", "The request cannot be accepted as sent.", fields=list(fields))
 
 
-def answer(shape: BaseModel, status: int = 200, headers: dict[str, str] | None = None) -> Response:
-    """The shape as JSON."""
-    return Response(shape.model_dump_json(), status, headers, "application/json")
+def answer(model: BaseModel, status: int = 200, headers: dict[str, str] | None = None) -> Response:
+    """Return a response with the model as its JSON body."""
+    return Response(model.model_dump_json(), status, headers, "application/json")

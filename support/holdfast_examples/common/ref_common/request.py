@@ -1,4 +1,4 @@
-"""The numbers of the request that is being worked on."""
+"""The request ID and correlation ID of the request that is being handled."""
 
 import re
 from collections.abc import Callable
@@ -14,47 +14,47 @@ ACCEPTED = re.compile(r"[A-Za-z0-9._-]{1,128}")  # long enough for two UUIDs and
 
 @dataclass(frozen=True)
 class Numbers:
-    """A request's own number, and the one that it shares with all calls made for the same purpose."""
+    """A request's ID, and the correlation ID that it shares with all related calls."""
 
     request_id: str
     correlation_id: str
-    replaced: tuple[tuple[str, int], ...] = ()  # header and length of what was not acceptable
-    noted: dict[str, Any] = field(default_factory=dict)  # what the request's own log line says beside
+    replaced: tuple[tuple[str, int], ...] = ()  # the header name and length of each invalid ID that was replaced
+    noted: dict[str, Any] = field(default_factory=dict)  # extra fields for the request's log line
 
     def headers(self) -> dict[str, str]:
-        """What goes with every answer and every call; in small letters, as gRPC wants them."""
+        """Return the ID headers for responses and outgoing calls, in lower case as gRPC requires."""
         return {"x-request-id": self.request_id, "x-correlation-id": self.correlation_id}
 
 
 present: ContextVar[Numbers | None] = ContextVar("numbers", default=None)
 
 
-def enter(header: Callable[[str], str | None]) -> Numbers:
-    """Take over the numbers that the caller sent, or make new ones; `header` finds a header by its name."""
-    taken, replaced = {}, []
+def enter(get_header: Callable[[str], str | None]) -> Numbers:
+    """Set the current request's IDs from its headers, and return them. Generate any that is missing or invalid."""
+    id_by_header, replaced = {}, []
     for name in ("x-request-id", "x-correlation-id"):
-        given = header(name)
-        if given is not None and ACCEPTED.fullmatch(given):
-            taken[name] = given
+        value = get_header(name)
+        if value is not None and ACCEPTED.fullmatch(value):
+            id_by_header[name] = value
             continue
-        taken[name] = str(uuid4())
-        if given is not None:
-            replaced.append((name, len(given)))
-    numbers = Numbers(taken["x-request-id"], taken["x-correlation-id"], tuple(replaced))
-    present.set(numbers)
-    return numbers
+        id_by_header[name] = str(uuid4())
+        if value is not None:
+            replaced.append((name, len(value)))
+    ids = Numbers(id_by_header["x-request-id"], id_by_header["x-correlation-id"], tuple(replaced))
+    present.set(ids)
+    return ids
 
 
-def note(**more: Any) -> None:
-    """Add fields to the log line of the present request."""
-    if numbers := present.get():
-        numbers.noted.update(more)
+def note(**log_fields: Any) -> None:
+    """Add fields to the log line of the current request."""
+    if ids := present.get():
+        ids.noted.update(log_fields)
 
 
 def fields() -> dict[str, str]:
-    """The numbers of the present request and of its trace, for a log line."""
-    numbers, span = present.get(), trace.get_current_span().get_span_context()
-    told = {"request_id": numbers.request_id, "correlation_id": numbers.correlation_id} if numbers else {}
+    """Return the current request, correlation, trace and span IDs as log fields."""
+    ids, span = present.get(), trace.get_current_span().get_span_context()
+    log_fields = {"request_id": ids.request_id, "correlation_id": ids.correlation_id} if ids else {}
     if span.is_valid:
-        told |= {"trace_id": trace.format_trace_id(span.trace_id), "span_id": trace.format_span_id(span.span_id)}
-    return told
+        log_fields |= {"trace_id": trace.format_trace_id(span.trace_id), "span_id": trace.format_span_id(span.span_id)}
+    return log_fields

@@ -1,6 +1,6 @@
-"""Around a gRPC service: the same numbers, span, figures, log line and refusals as for HTTP, health, an orderly end."""
+"""A gRPC server with the same request IDs, traces, metrics, logs, errors and graceful shutdown as the HTTP one."""
 
-from __future__ import annotations  # gRPC's handlers have parameters for the type checker only
+from __future__ import annotations  # gRPC's handler types are generic only for the type checker
 
 import asyncio
 import logging
@@ -18,7 +18,7 @@ from ref_common.settings import Settings
 
 CALLS = Counter("grpc_requests_total", "Calls answered", ["method", "code"])
 SECONDS = Histogram("grpc_request_duration_seconds", "Time to the answer", ["method"])
-# How a `Refusal` is told, by the status that it has over HTTP; the others are INTERNAL.
+# The gRPC status for each HTTP status of a `Refusal`. Any other becomes INTERNAL.
 CODES = {
     400: grpc.StatusCode.INVALID_ARGUMENT,
     401: grpc.StatusCode.UNAUTHENTICATED,
@@ -31,9 +31,9 @@ CODES = {
 
 
 class Server:
-    """A gRPC service beside the pages of its program: `Service.run` starts and ends it.
+    """A gRPC server that runs next to a service's HTTP endpoints. `Service.run` starts and stops it.
 
-    `methods` are handlers by name, with one message there and one back; `options` are those of gRPC.
+    `methods` maps names to unary handlers. `options` are gRPC's server options, without the "grpc." prefix.
     """
 
     def __init__(
@@ -49,9 +49,9 @@ class Server:
         self._health, self._options = servicer or health.aio.HealthServicer(), options
 
     async def start(self) -> None:
-        """Serve. It calls itself healthy as long as nobody has told otherwise."""
+        """Start serving. The health check reports SERVING until `tell` changes that."""
         options = [(f"grpc.{name}", value) for name, value in self._options.items()]
-        self._server = grpc.aio.server(interceptors=[_Around(self._settings)], options=options)
+        self._server = grpc.aio.server(interceptors=[_TelemetryInterceptor(self._settings)], options=options)
         self._server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(self._name, self._methods),))
         health_pb2_grpc.add_HealthServicer_to_server(self._health, self._server)
         self._server.add_insecure_port(self._address)
@@ -59,21 +59,23 @@ class Server:
         await self._server.start()
 
     async def tell(self, healthy: bool) -> None:
-        """Whether the service can work: what health answers for the whole server and for the service by its name."""
+        """Set the gRPC health status, both for the whole server and for the named service."""
         states = health_pb2.HealthCheckResponse
         for name in ("", self._name):
             await self._health.set(name, states.SERVING if healthy else states.NOT_SERVING)
 
     async def withdraw(self) -> None:
-        """Call itself unhealthy for good, and serve on."""
+        """Report NOT_SERVING from now on, but keep handling calls."""
         await self._health.enter_graceful_shutdown()
 
     async def stop(self, grace_s: float) -> None:
-        """Take no more calls; those that are open may take so long."""
+        """Stop accepting calls, and give those in flight `grace_s` seconds to finish."""
         await self._server.stop(grace_s)
 
 
-class _Around(grpc.aio.ServerInterceptor):
+class _TelemetryInterceptor(grpc.aio.ServerInterceptor):
+    """Adds request IDs, a span, metrics, a log line and error mapping to each unary call."""
+
     def __init__(self, settings: Settings) -> None:
         self._delay_s = settings.response_delay_ms / 1000
 
@@ -82,35 +84,35 @@ class _Around(grpc.aio.ServerInterceptor):
         continuation: Callable[[grpc.HandlerCallDetails], Awaitable[grpc.RpcMethodHandler[Any, Any] | None]],
         handler_call_details: grpc.HandlerCallDetails,
     ) -> grpc.RpcMethodHandler[Any, Any] | None:
-        """Put everything around the method's own function; health checks are left alone."""
+        """Return the method's handler, wrapped with telemetry. Health checks and streaming methods are not wrapped."""
         handler = await continuation(handler_call_details)
-        if (
-            handler is None
-            or (work := handler.unary_unary) is None
-            or handler_call_details.method.startswith("/grpc.health.")
-        ):
+        if handler is None:
+            return None
+        call_method = handler.unary_unary
+        if call_method is None or handler_call_details.method.startswith("/grpc.health."):
             return handler
         method = handler_call_details.method.rpartition("/")[2]
-        given = {name: value for name, value in handler_call_details.invocation_metadata if isinstance(value, str)}
+        metadata = {name: value for name, value in handler_call_details.invocation_metadata if isinstance(value, str)}
 
-        async def answer(message: Any, context: Any) -> Any:
-            began = time.monotonic()
-            numbers = request.enter(given.get)
+        async def handle_call(message: Any, context: Any) -> Any:
+            started_at = time.monotonic()
+            ids = request.enter(metadata.get)
             with trace.get_tracer("service").start_as_current_span(
-                method, propagate.extract(given), trace.SpanKind.SERVER
+                method, propagate.extract(metadata), trace.SpanKind.SERVER
             ):
-                code = grpc.StatusCode.UNKNOWN  # what the caller sees of an exception
+                code = grpc.StatusCode.UNKNOWN  # the status that the caller gets for an unhandled exception
                 try:
                     await asyncio.sleep(self._delay_s)
-                    reply = await work(message, context)
+                    reply = await call_method(message, context)
                     code = grpc.StatusCode.OK
-                    # Not earlier: with the first word of an answer the caller gives up trying again.
-                    await context.send_initial_metadata(tuple(numbers.headers().items()))
+                    # Send this last, because a client no longer retries once it has received response headers.
+                    await context.send_initial_metadata(tuple(ids.headers().items()))
                     return reply
                 except Refusal as refusal:
                     code = CODES.get(refusal.status, grpc.StatusCode.INTERNAL)
-                    wrong = [f"{one['field']}: {one['reason']}" for one in refusal.details.get("fields", ())]
-                    await context.abort(code, "; ".join(wrong) or refusal.message)
+                    invalid_fields = refusal.details.get("fields", ())
+                    problems = [f"{field['field']}: {field['reason']}" for field in invalid_fields]
+                    await context.abort(code, "; ".join(problems) or refusal.message)
                 except asyncio.CancelledError:  # the caller has given up
                     code = grpc.StatusCode.CANCELLED
                     raise
@@ -118,13 +120,16 @@ class _Around(grpc.aio.ServerInterceptor):
                     log.event("unhandled", "a defect of the service", logging.ERROR, exc_info=True)
                     raise
                 finally:
-                    _tell(method, code.name, time.monotonic() - began, numbers.noted)
+                    _record_call(method, code.name, time.monotonic() - started_at, ids.noted)
 
-        return grpc.unary_unary_rpc_method_handler(answer, handler.request_deserializer, handler.response_serializer)
+        return grpc.unary_unary_rpc_method_handler(
+            handle_call, handler.request_deserializer, handler.response_serializer
+        )
 
 
-def _tell(method: str, code: str, seconds: float, noted: dict[str, Any]) -> None:
+def _record_call(method: str, code: str, seconds: float, extra_fields: dict[str, Any]) -> None:
+    """Update the metrics and write the log line for a finished gRPC call."""
     CALLS.labels(method, code).inc()
     SECONDS.labels(method).observe(seconds)
-    told = {"method": method, "code": code, "duration_ms": round(seconds * 1000, 1)} | noted
-    log.event("call", f"{method} {code}", logging.INFO if code == "OK" else logging.WARNING, **told)
+    log_fields = {"method": method, "code": code, "duration_ms": round(seconds * 1000, 1)} | extra_fields
+    log.event("call", f"{method} {code}", logging.INFO if code == "OK" else logging.WARNING, **log_fields)

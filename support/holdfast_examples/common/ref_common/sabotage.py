@@ -1,4 +1,7 @@
-"""Deliberate defects for proving the suite: each word has one guarded place in the code, and none is on by default."""
+"""Switches for deliberate defects, which prove that holdfast's scenarios can fail.
+
+Each switch is checked at one place in the code, and all are off by default.
+"""
 
 from ref_common.settings import Settings
 
@@ -7,13 +10,16 @@ _active: dict[str, str] = {}
 
 
 def start(settings: Settings) -> None:
-    """Switch on what the settings name."""
+    """Activate the deliberate defects that the SABOTAGE setting lists."""
     _known.update(settings.words)
     _active.update(settings.sabotage)
 
 
-def sabotaged(word: str) -> str | None:
-    """The value of a switch that is on ("on" if it has none), else None; KeyError for a word that is not listed."""
-    if word not in _known:
-        raise KeyError(word)
-    return _active.get(word)
+def sabotaged(switch: str) -> str | None:
+    """Return the value of a sabotage switch ("on" if it has no value), or None if it is off.
+
+    Raises KeyError if the system does not define the switch.
+    """
+    if switch not in _known:
+        raise KeyError(switch)
+    return _active.get(switch)

@@ -7,16 +7,16 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 from pydantic import Field, ValidationError, field_validator
 from pydantic_settings import BaseSettings, NoDecode, SettingsConfigDict, SettingsError
 
-# What a container has without any ConfigMap; every other name in its environment is a setting.
+# Variables that a container has without any ConfigMap. Every other variable counts as a setting.
 GIVEN = {"PATH", "HOME", "HOSTNAME", "PWD", "OLDPWD", "SHLVL", "_", "LANG", "TERM", "TMPDIR"}
 GIVEN_PREFIXES = ("KUBERNETES_", "PYTHON", "OTEL_", "LC_", "PG")
 
 
 class Settings(BaseSettings):
-    """Base of each program's settings: a field `call_timeout_s` is read from CALL_TIMEOUT_S.
+    """The base class of each service's settings. A field `call_timeout_s` is read from CALL_TIMEOUT_S.
 
-    A system names its switches in `words`, and in `also_known` the settings that only its other programs read.
-    Secrets are fields of type `SecretStr`.
+    A system lists its sabotage switches in `words`, and the variables that only its other services read in
+    `also_known`. Secrets are fields of type `SecretStr`.
     """
 
     model_config = SettingsConfigDict(extra="ignore", frozen=True)
@@ -35,30 +35,32 @@ class Settings(BaseSettings):
 
     @field_validator("sabotage", mode="before")
     @classmethod
-    def _switches(cls, value: Any) -> Any:
+    def _parse_sabotage(cls, value: Any) -> Any:
+        """Parse "a,b=2" into {"a": "on", "b": "2"}, and reject unknown switches."""
         if isinstance(value, str):
             parts = [part.strip().partition("=") for part in value.split(",") if part.strip()]
-            value = {word: given or "on" for word, _, given in parts}
+            value = {switch: argument or "on" for switch, _, argument in parts}
         if unknown := sorted(set(value) - cls.words):
             raise ValueError(f"unknown word {unknown[0]!r}")
         return value
 
     @classmethod
     def load(cls) -> Self:
-        """Read the environment; a value that cannot be read ends the program with one line that names the setting."""
+        """Read the settings from the environment. If one is invalid, exit with a one-line message that names it."""
         try:
             return cls.model_validate({})
         except ValidationError as error:
-            first = error.errors()[0]
-            sys.exit(f"setting {'.'.join(map(str, first['loc'])).upper()}: {first['msg']}")
+            first_error = error.errors()[0]
+            variable = ".".join(map(str, first_error["loc"])).upper()
+            sys.exit(f"setting {variable}: {first_error['msg']}")
         except SettingsError as error:
             sys.exit(f"settings: {error}")
 
     def unread(self) -> list[str]:
-        """Names in the environment that no program of the system reads."""
+        """Return the names of the environment variables that none of the system's services reads."""
         known = {name.upper() for name in type(self).model_fields} | self.also_known | GIVEN
         return sorted(name for name in os.environ if name not in known and not name.startswith(GIVEN_PREFIXES))
 
     def told(self) -> dict[str, Any]:
-        """What the program was told; fields of type `SecretStr` show as stars."""
+        """Return the settings as JSON values for the log, with secrets masked."""
         return self.model_dump(mode="json")

@@ -1,4 +1,4 @@
-"""Every program continues the trace of its caller; spans leave it only where an address for them is given."""
+"""OpenTelemetry tracing. A service continues its caller's trace, and exports spans only if an endpoint is set."""
 
 import os
 
@@ -9,11 +9,11 @@ from ref_common.settings import Settings
 
 
 def start(settings: Settings) -> None:
-    """Set up the traces; the library itself reads OTEL_TRACES_SAMPLER and the other variables of that name."""
+    """Configure tracing. The SDK itself reads OTEL_TRACES_SAMPLER and the other OTEL_ variables."""
     resource = Resource.create({"service.name": settings.service_name, "service.version": settings.service_version})
     provider = TracerProvider(resource=resource)
     if os.environ.get("OTEL_EXPORTER_OTLP_ENDPOINT"):
-        # Imported here because it brings a second HTTP client along, which most programs never use.
+        # Imported here because it loads a second HTTP client, which most services never use.
         from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter
         from opentelemetry.sdk.trace.export import BatchSpanProcessor
 

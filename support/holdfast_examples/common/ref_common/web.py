@@ -1,4 +1,4 @@
-"""Around every HTTP service: numbers, span, log line, figures, health pages, and an orderly end."""
+"""Runs an HTTP service with request IDs, traces, logs, metrics, health endpoints and graceful shutdown."""
 
 import asyncio
 import contextlib
@@ -20,7 +20,7 @@ from starlette.exceptions import HTTPException
 from starlette.responses import JSONResponse, Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-if TYPE_CHECKING:  # most programs have nothing to do with gRPC
+if TYPE_CHECKING:  # most services do not use gRPC
     from ref_common.rpc import Server
 
 REQUESTS = Counter("http_requests_total", "Requests answered", ["method", "route", "status"])
@@ -34,17 +34,17 @@ UNREAD = Gauge("settings_unread", "Settings that nobody reads")
 SABOTAGE = Gauge("sabotage_active", "Deliberate defects that are switched on", ["word"])
 Gauge("process_threads", "Threads, also those of libraries").set_function(lambda: len(os.listdir("/proc/self/task")))
 PAGES = ("/livez", "/readyz", "/metrics")
-EXTRA = b'"x-more":{"nobody":"asked"},'  # what EXTRA_FIELDS puts first into every JSON object
-FINISHING_S = 5  # seconds for requests that are still open at the end; with `drain_s` well below a pod's grace of 15
+EXTRA = b'"x-more":{"nobody":"asked"},'  # EXTRA_FIELDS inserts this at the start of every JSON response
+FINISHING_S = 5  # for requests in flight at shutdown; even with `drain_s`, well within the 15 s grace period
 
 Ready = Callable[[], Awaitable[str]]
 Port = tuple[ASGIApp, int] | tuple[ASGIApp, int, dict[str, Any]]
 
 
 class Service:
-    """One program: `wrap` its applications, then `run` them, each on its port, until SIGTERM.
+    """One service process. Call `wrap` on each of its applications, then `run` to serve them until SIGTERM.
 
-    `ready` says "" when the program can work, or the reason why not; it must not raise.
+    `ready` is the readiness check. It returns "" if the service is ready, and otherwise the reason. It must not raise.
     """
 
     def __init__(self, settings: Settings, ready: Ready | None = None) -> None:
@@ -53,11 +53,11 @@ class Service:
         sabotage.start(settings)
         traces.start(settings)
         UNREAD.set(len(settings.unread()))
-        for word in settings.sabotage:
-            SABOTAGE.labels(word).set(1)
+        for switch in settings.sabotage:
+            SABOTAGE.labels(switch).set(1)
 
     def wrap(self, app: Starlette) -> ASGIApp:
-        """The application, also one of FastAPI, with everything around it that all services have."""
+        """Add the shared error handlers, telemetry, /livez, /readyz and /metrics to a Starlette or FastAPI app."""
         app.add_exception_handler(errors.Refusal, errors.refused)
         app.add_exception_handler(HTTPException, errors.by_framework)
         app.add_exception_handler(Exception, errors.unforeseen)
@@ -66,80 +66,90 @@ class Service:
 
             app.add_exception_handler(RequestValidationError, errors.invalid)
 
-        async def around(scope: Scope, receive: Receive, send: Send) -> None:
+        async def wrapped_app(scope: Scope, receive: Receive, send: Send) -> None:
             if scope["type"] != "http":
                 await app(scope, receive, send)
             elif scope["path"] in PAGES:
-                page = await self._page(scope["path"])
-                await page(scope, receive, send)
+                response = await self._builtin_response(scope["path"])
+                await response(scope, receive, send)
             else:
-                await self._request(app, scope, receive, send)
+                await self._handle_request(app, scope, receive, send)
 
-        return around
+        return wrapped_app
 
-    async def _page(self, path: str) -> Response:
+    async def _builtin_response(self, path: str) -> Response:
+        """Return the response for /metrics, /livez or /readyz."""
         if path == "/metrics":
             return Response(generate_latest(), media_type=CONTENT_TYPE_LATEST)
-        reason = "" if path == "/livez" else await self._why_not_ready()
-        return JSONResponse({"status": "unavailable" if reason else "ok", "reason": reason}, 503 if reason else 200)
+        reason = "" if path == "/livez" else await self._unready_reason()
+        if reason:
+            return JSONResponse({"status": "unavailable", "reason": reason}, 503)
+        return JSONResponse({"status": "ok", "reason": reason}, 200)
 
-    async def _why_not_ready(self) -> str:
+    async def _unready_reason(self) -> str:
+        """Return why the service is not ready, or "" if it is."""
         if self.draining:
             return "ending"
         return await self._ready() if self._ready else ""
 
-    async def _request(self, app: ASGIApp, scope: Scope, receive: Receive, send: Send) -> None:
-        began, method, headers = time.monotonic(), scope["method"], Headers(scope=scope)
-        numbers = request.enter(headers.get)
-        answer = _Answer(self, send, numbers.headers() | {"x-served-by": self.settings.pod_name})
-        caller = propagate.extract(dict(headers))
-        with trace.get_tracer("service").start_as_current_span(method, caller, trace.SpanKind.SERVER) as span:
-            for name, length in numbers.replaced:
+    async def _handle_request(self, app: ASGIApp, scope: Scope, receive: Receive, send: Send) -> None:
+        """Pass a request to the application, and record its span, metrics and log line."""
+        started_at, method, headers = time.monotonic(), scope["method"], Headers(scope=scope)
+        ids = request.enter(headers.get)
+        sender = _ResponseSender(self, send, ids.headers() | {"x-served-by": self.settings.pod_name})
+        parent_context = propagate.extract(dict(headers))
+        with trace.get_tracer("service").start_as_current_span(method, parent_context, trace.SpanKind.SERVER) as span:
+            for name, length in ids.replaced:
                 log.event("header_replaced", "a number was not acceptable", logging.WARNING, header=name, length=length)
             try:
                 await asyncio.sleep(self.settings.response_delay_ms / 1000)
-                await app(scope, receive, answer)
-            except Exception:  # the caller has his answer already
+                await app(scope, receive, sender)
+            except Exception:  # the error handler has already sent the response
                 log.event("unhandled", "a defect of the service", logging.ERROR, exc_info=True)
             route = getattr(scope.get("route"), "path", "unmatched")
             span.update_name(f"{method} {route}")
-            span.set_attributes({"http.route": route, "http.response.status_code": answer.status})
-            span.set_attributes({"request.id": numbers.request_id, "correlation.id": numbers.correlation_id})
-            seconds = time.monotonic() - began
-            REQUESTS.labels(method, route, answer.status).inc()
+            span.set_attributes({"http.route": route, "http.response.status_code": sender.status})
+            span.set_attributes({"request.id": ids.request_id, "correlation.id": ids.correlation_id})
+            seconds = time.monotonic() - started_at
+            REQUESTS.labels(method, route, sender.status).inc()
             SECONDS.labels(method, route).observe(seconds)
             log.event(
                 "request",
-                f"{method} {route} {answer.status}",
-                logging.ERROR if answer.status >= 500 else logging.WARNING if answer.status >= 400 else logging.INFO,
+                f"{method} {route} {sender.status}",
+                _log_level_for(sender.status),
                 method=method,
                 route=route,
                 path=scope["path"],
-                status=answer.status,
+                status=sender.status,
                 duration_ms=round(seconds * 1000, 1),
-                **numbers.noted,
+                **ids.noted,
             )
 
     def run(self, *ports: Port, rpc: "Server | None" = None, **options: Any) -> None:
-        """Serve until SIGTERM: unready at once, go on for `drain_s`, finish what is open, return.
+        """Serve until SIGTERM. Then fail readiness, keep serving for `drain_s`, finish open requests, and return.
 
-        A gRPC service may run beside; `options` are those of uvicorn, and a port may have further ones of its own.
+        Each of `ports` is (application, port) or (application, port, uvicorn options). `options` are uvicorn options
+        for all ports. `rpc` is a gRPC server to run alongside.
         """
-        loop = uvicorn.Config(ports[0][0], log_config=None).get_loop_factory()  # uvloop, where it is installed
-        with asyncio.Runner(loop_factory=loop) as runner:
-            runner.run(self._run(ports, rpc, options))
+        loop_factory = uvicorn.Config(ports[0][0], log_config=None).get_loop_factory()  # uvloop, where it is installed
+        with asyncio.Runner(loop_factory=loop_factory) as runner:
+            runner.run(self._serve(ports, rpc, options))
 
-    async def _run(self, ports: tuple[Port, ...], rpc: "Server | None", options: Any) -> None:
-        common: dict[str, Any] = {
+    async def _serve(self, ports: tuple[Port, ...], rpc: "Server | None", options: Any) -> None:
+        """Run one uvicorn server per port, and the gRPC server if any, until SIGTERM has shut them down."""
+        shared_options: dict[str, Any] = {
             "log_config": None,
             "access_log": False,
             "proxy_headers": False,
             "timeout_graceful_shutdown": FINISHING_S,
         }
-        common |= {"host": "0.0.0.0", **options}  # noqa: S104, a pod is asked from outside
-        servers = [_Server(uvicorn.Config(app, port=port, **common | dict(*own))) for app, port, *own in ports]
+        shared_options |= {"host": "0.0.0.0", **options}  # noqa: S104, requests come from outside the pod
+        servers: list[_ServerWithoutSignals] = []
+        for app, port, *port_options in ports:
+            server_options = shared_options | dict(*port_options)
+            servers.append(_ServerWithoutSignals(uvicorn.Config(app, port=port, **server_options)))
 
-        async def end() -> None:
+        async def shut_down() -> None:
             self.draining = True
             log.event("stopping", "asked to end")
             if rpc:
@@ -150,14 +160,14 @@ class Service:
             for server in servers:
                 server.should_exit = True
 
-        ending: list[asyncio.Task[None]] = []
+        shutdown_tasks: list[asyncio.Task[None]] = []
         loop = asyncio.get_running_loop()
 
-        def asked_to_end() -> None:
-            if not ending:
-                ending.append(loop.create_task(end()))
+        def on_sigterm() -> None:
+            if not shutdown_tasks:
+                shutdown_tasks.append(loop.create_task(shut_down()))
 
-        loop.add_signal_handler(signal.SIGTERM, asked_to_end)
+        loop.add_signal_handler(signal.SIGTERM, on_sigterm)
         await asyncio.sleep(self.settings.start_delay_s)
         if rpc:
             await rpc.start()
@@ -165,13 +175,22 @@ class Service:
         await asyncio.gather(*(server.serve() for server in servers))
 
 
-class _Answer:
-    """Sends an answer on with what every answer has, and remembers its status."""
+def _log_level_for(status: int) -> int:
+    """Return the level at which to log a response with this HTTP status."""
+    if status >= 500:
+        return logging.ERROR
+    if status >= 400:
+        return logging.WARNING
+    return logging.INFO
+
+
+class _ResponseSender:
+    """An ASGI `send` that adds the standard headers to a response, and remembers its status."""
 
     def __init__(self, service: Service, send: Send, headers: dict[str, str]) -> None:
         self.status = 0  # none yet
         self._service, self._send, self._headers = service, send, headers
-        self._held: Message | None = None
+        self._pending_start: Message | None = None
 
     async def __call__(self, message: Message) -> None:
         if message["type"] == "http.response.start":
@@ -181,26 +200,26 @@ class _Answer:
             if self._service.draining:
                 headers["connection"] = "close"
             if self._service.settings.extra_fields and headers.get("content-type", "").startswith("application/json"):
-                self._held = message  # until its length is known
+                self._pending_start = message  # held back until the new Content-Length is known
                 return
-        elif self._held:
-            await self._send(_with_extra_field(self._held, message))
-            self._held = None
+        elif self._pending_start:
+            await self._send(_insert_extra_field(self._pending_start, message))
+            self._pending_start = None
         await self._send(message)
 
 
-def _with_extra_field(start: Message, first: Message) -> Message:
-    """Put a field that nobody asked for into the first part of a body, and its length into the answer's beginning."""
-    body, headers = first.get("body", b""), MutableHeaders(scope=start)
+def _insert_extra_field(start: Message, first_chunk: Message) -> Message:
+    """Insert an unexpected JSON field into a response's first chunk. Return `start` with Content-Length updated."""
+    body, headers = first_chunk.get("body", b""), MutableHeaders(scope=start)
     if body[:1] == b"{" and body[:2] != b"{}":
-        first["body"] = body[:1] + EXTRA + body[1:]
+        first_chunk["body"] = body[:1] + EXTRA + body[1:]
         if "content-length" in headers:
             headers["content-length"] = str(int(headers["content-length"]) + len(EXTRA))
     return start
 
 
-class _Server(uvicorn.Server):
+class _ServerWithoutSignals(uvicorn.Server):
     @contextlib.contextmanager
     def capture_signals(self) -> Iterator[None]:
-        """Leave the signals to `Service`, which ends all its servers in good order."""
+        """Install no signal handlers, because `Service` shuts down all its servers together."""
         yield

@@ -1,4 +1,4 @@
-"""Starts small programs for the tests of the common package."""
+"""Starts the small services against which `ref_common` is tested."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ref_testing import LONGEST_S, PYTHON, free_port, surroundings
 
 
 class Program:
-    """A running program, what it wrote, and a client for its port."""
+    """A service running as a local process, with its log and an HTTP client for it."""
 
     def __init__(self, folder: Path, script: str, **settings: str) -> None:
         self.folder, self.port = folder, free_port()
@@ -28,43 +28,43 @@ class Program:
             "DRAIN_S": "0",
             **settings,
         }
-        words = [PYTHON, Path(__file__).with_name(script)]
+        command = [PYTHON, Path(__file__).with_name(script)]
         with self._log.open("w") as log:
-            self.process = subprocess.Popen(words, cwd=folder, env=self.environment, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, cwd=folder, env=self.environment, stdout=log, stderr=log)
         self.client = httpx.Client(base_url=f"http://127.0.0.1:{self.port}", trust_env=False)
 
     @property
     def text(self) -> str:
-        """Everything that it wrote."""
+        """Everything that the process has written to stdout and stderr."""
         return self._log.read_text()
 
     def events(self, name: str) -> list[dict[str, Any]]:
-        """Its log lines of one kind."""
-        whole, _, _unfinished = self.text.rpartition("\n")
-        lines = [json.loads(line) for line in whole.splitlines()]
+        """Return the parsed log lines that have this event name."""
+        complete_lines, _, _unfinished = self.text.rpartition("\n")
+        lines = [json.loads(line) for line in complete_lines.splitlines()]
         return [line for line in lines if line["event"] == name]
 
     def answers(self) -> bool:
-        """Whether it serves; fails when it has ended instead."""
+        """Return whether /livez responds with 200. Fail the test if the process has exited."""
         assert self.process.poll() is None, self.text
         return self.client.get("/livez").status_code == 200
 
     def end(self) -> int:
-        """Ask it to end; its exit code."""
+        """Send SIGTERM, and return the exit code."""
         self.process.send_signal(signal.SIGTERM)
         return self.process.wait(LONGEST_S)
 
 
 @pytest.fixture(scope="module")
 def start(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Program]]:
-    """Starts programs, settings as keywords, and ends them when the tests of a file are over."""
+    """Yield a function that starts a script with environment variables. All are killed after the module's tests."""
     started: list[Program] = []
 
-    def begin(script: str, **settings: str) -> Program:
+    def start_program(script: str, **settings: str) -> Program:
         started.append(Program(tmp_path_factory.mktemp("program"), script, **settings))
         return started[-1]
 
-    yield begin
+    yield start_program
     for program in started:
         program.client.close()
         program.process.kill()

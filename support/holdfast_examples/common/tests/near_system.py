@@ -1,4 +1,4 @@
-"""Plays shipped scenarios, with their real steps and the observer's own code, against processes on this machine."""
+"""Runs the shipped scenarios, with their real steps and the observer's code, against local processes."""
 
 from __future__ import annotations
 
@@ -30,55 +30,65 @@ from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
 
 Json = dict[str, Any]
-# Makes of a question's answer what a deployment without the example's doors would give.
+# Takes a query and its response, and returns what a deployment without the example's extra capabilities would respond.
 Without = Callable[[Json, Json], Json]
 PASSED = "passed"
 
 
 @pytest.fixture(scope="module", autouse=True)
 def shipped_steps() -> Iterator[None]:
-    """A test file that plays scenarios imports this."""
+    """Load the shipped steps. A test file that runs scenarios must import this fixture."""
     with vocabulary.everything():
         yield
 
 
 class Routed(Observer):
-    """Asks from this process. `ports`: "<Service or workload>:<port>" -> the port here; nothing else is reached."""
+    """An observer that runs in this process. It reaches only `ports`, which maps "<Service>:<port>" to a
+    local port.
+    """
 
     def __init__(self, ports: Mapping[str, int], without: Without) -> None:
-        self._ports, self._without = ports, without
+        self._ports, self._filter_response = ports, without
 
     def ask_several(self, questions: Sequence[Mapping[str, Any]], at_once: int, within: float) -> list[Json]:
-        """See Observer. A busy machine is no outage, so every answer is waited for."""
-        here = [self._here(dict(one)) for one in questions]
-        came = asyncio.run(ask({"kind": "several", "questions": here, "at_once": at_once, "within": 30}))["answers"]
-        plain = json.loads(json.dumps(came, default=str))
-        return [self._without(dict(one), answer) for one, answer in zip(questions, plain, strict=True)]
+        """Run the queries, and return their responses. Ignore `within`, because a busy test machine is not
+        an outage.
+        """
+        local_queries = [self._redirect(dict(query)) for query in questions]
+        responses = asyncio.run(ask({"kind": "several", "questions": local_queries, "at_once": at_once, "within": 30}))[
+            "answers"
+        ]
+        json_responses = json.loads(json.dumps(responses, default=str))
+        return [
+            self._filter_response(dict(query), response)
+            for query, response in zip(questions, json_responses, strict=True)
+        ]
 
     def _ask(self, question: Json, within: float, node: str | None) -> Json:
         return self.ask_several([question], 1, within)[0]
 
-    def _here(self, question: Json) -> Json:
-        if "url" not in question:
-            return question | {"host": HERE, "port": self._port(question["host"], question["port"])}
-        url = urlsplit(question["url"])
-        return question | {"url": url._replace(netloc=f"{HERE}:{self._port(str(url.hostname), url.port)}").geturl()}
+    def _redirect(self, query: Json) -> Json:
+        """Return a copy of a query that targets the local port instead of the cluster address."""
+        if "url" not in query:
+            return query | {"host": HERE, "port": self._local_port(query["host"], query["port"])}
+        url = urlsplit(query["url"])
+        return query | {"url": url._replace(netloc=f"{HERE}:{self._local_port(str(url.hostname), url.port)}").geturl()}
 
-    def _port(self, host: str, port: int | None) -> int:
+    def _local_port(self, host: str, port: int | None) -> int:
         return self._ports[f"{host.partition('.')[0]}:{port}"]
 
 
 @dataclass
 class NearSystem:
-    """Each workload has one pod, whose name and address are the name of its Service."""
+    """An example system made of local processes. Each workload has one fake pod, named after its Service."""
 
     ports: Mapping[str, int]
     programs: Mapping[str, Program]  # by Service, for their logs
     secrets: Mapping[str, str]  # <secret>/<key> -> value
-    settings: Mapping[str, str] = field(default_factory=dict)  # what any ConfigMap holds
+    settings: Mapping[str, str] = field(default_factory=dict)  # the data of every ConfigMap
 
     def begin(self, profile: Profile, without: Without = lambda _, answer: answer) -> World:
-        """A scenario's world."""
+        """Create the world for one scenario. Every response passes through `without`."""
         observer = Routed(self.ports, without)
         cluster = fake(
             unrecorded=ConfigMaps,
@@ -91,23 +101,27 @@ class NearSystem:
         world = World(suite, "near")
         system: Any = installation_for(world)
 
-        def pods(part: str) -> list[Pod]:
-            name = next(iter(profile.entry(part).services))
+        def pods(workload: str) -> list[Pod]:
+            name = next(iter(profile.entry(workload).services))
             return [
                 Pod(name, name, name, "here", ready=True, revision="", labels={}, restarts=0, leaving=False, trouble="")
             ]
 
-        system.parts, system.secret = fake(pods=pods, ready_pods=pods), lambda place: place and self.secrets[place]
+        system.parts = fake(pods=pods, ready_pods=pods)
+        system.secret = lambda reference: reference and self.secrets[reference]
         world.installation = system
         return world
 
     def play(self, scenario: Any, profile: Profile, without: Without = lambda _, answer: answer) -> str:
-        """PASSED, or the reason for which a step has skipped it, whatever its tags say. Raises what a step raises."""
+        """Run a scenario regardless of its tags. Return PASSED, or the reason why a step skipped it. Errors
+        propagate.
+        """
         world = self.begin(profile, without)
         try:
             for step in scenario.all_steps:
                 match = registry.find_match(step)
-                match.func(fake(world=world, table=step.table), **{one.name: one.value for one in match.arguments})
+                arguments = {argument.name: argument.value for argument in match.arguments}
+                match.func(fake(world=world, table=step.table), **arguments)
         except Skipped as skipped:
             return str(skipped)
         finally:

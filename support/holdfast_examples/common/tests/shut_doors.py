@@ -1,4 +1,4 @@
-"""Which of a system's scenarios a profile lets run, as their tags say."""
+"""Works out from their @needs tags which of an example's scenarios run with a profile."""
 
 from __future__ import annotations
 
@@ -12,27 +12,31 @@ from holdfast.runner.tags import promise_ids
 
 
 def published(system: str) -> Profile:
-    """The system's profile with every example-only door shut."""
+    """Load the system's published.yaml, the profile that disables every capability that only the example has."""
     return load_profile(str(examples_dir() / system.replace("-", "_") / "profiles" / "published.yaml"))
 
 
 def scenarios(system: str) -> Iterator[tuple[Any, set[str]]]:
-    """Each scenario and row of an outline, with its tags."""
+    """Yield each of the system's scenarios and outline rows, with its tags."""
     for _, feature in features_of(project_dir() / "features" / system):
-        yield from ((one, set(map(str, one.effective_tags))) for one in feature.walk_scenarios())
+        for scenario in feature.walk_scenarios():
+            yield scenario, set(map(str, scenario.effective_tags))
 
 
 def shut_for(profile: Profile, tags: Collection[str]) -> set[str]:
-    """The needs among these tags that the profile does not meet, such as own.tables or fault_proxy."""
+    """Return the needs among these tags that the profile does not meet, such as own.tables or fault_proxy."""
     needs = (tag.removeprefix("needs.") for tag in tags if tag.startswith("needs."))
     return {need for need in needs if profile.lacking(need)}
 
 
 def promises_by_reach(profile: Profile) -> tuple[set[str], set[str], set[str]]:
-    """The promises of which every scenario runs, of which some do, and of which none does."""
+    """Return three sets of promise IDs: those for which all, some and none of the scenarios run with this profile."""
     (system,) = profile.promises
     running: set[str] = set()
     skipped: set[str] = set()
     for _, tags in scenarios(system):
-        (skipped if shut_for(profile, tags) else running).update(promise_ids(tags))
+        if shut_for(profile, tags):
+            skipped.update(promise_ids(tags))
+        else:
+            running.update(promise_ids(tags))
     return running - skipped, running & skipped, skipped - running

@@ -1,4 +1,4 @@
-"""A gRPC service that says what it hears, for the tests of the common package; over HTTP it calls the one at TARGET."""
+"""A gRPC echo service for testing `ref_common`. Its HTTP endpoint calls the gRPC service at TARGET."""
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -13,7 +13,7 @@ from ref_common.web import Service
 
 
 class Echo(Settings):
-    """Settings of the program."""
+    """The echo service's settings."""
 
     service_name: str = "echo"
     port: int
@@ -22,7 +22,7 @@ class Echo(Settings):
 
 
 async def say(message: bytes, _context: grpc.aio.ServicerContext) -> bytes:
-    """The message, unless it is one of a few words."""
+    """Echo the message. The messages "refused", "away" and "defect" raise an error instead."""
     request.note(letters=len(message))
     if message == b"refused":
         raise Refusal(404, "nothing", "There is none.")
@@ -44,7 +44,7 @@ RETRIES = """{"methodConfig": [{"name": [{"service": "small.Echo"}], "retryPolic
 
 @asynccontextmanager
 async def connected(app: FastAPI) -> AsyncIterator[None]:
-    """Know the service at TARGET while the program serves."""
+    """Keep a channel to TARGET open while the application runs."""
     async with grpc.aio.insecure_channel(settings.target, options=[("grpc.service_config", RETRIES)]) as channel:
         app.state.channel = channel
         yield
@@ -54,18 +54,18 @@ app = FastAPI(telemetry={"tracing": False, "metrics": False, "logs": False}, lif
 
 
 @app.get("/say/{word}")
-async def answer(word: str) -> dict[str, str]:
-    """What the service at TARGET answered, with the numbers that came back."""
+async def call_target(word: str) -> dict[str, str]:
+    """Send a word to TARGET, and return its status, reply and response metadata."""
     call = app.state.channel.unary_unary("/small.Echo/Say")(
         word.encode(),
         timeout=5,  # seconds
         metadata=tuple(calls.headers().items()),
     )
     try:
-        said = await call
+        reply = await call
     except grpc.aio.AioRpcError as error:
         return {"code": error.code().name, "details": error.details() or ""}
-    return {"code": "OK", "said": said.decode(), **dict(await call.initial_metadata())}
+    return {"code": "OK", "said": reply.decode(), **dict(await call.initial_metadata())}
 
 
 service.run((service.wrap(app), settings.port), rpc=server, host="127.0.0.1")

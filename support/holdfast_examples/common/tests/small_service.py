@@ -1,4 +1,4 @@
-"""A system as small as it can be, for the tests of the common package: two applications in one program."""
+"""A minimal service for testing `ref_common`: two applications in one process."""
 
 import os
 
@@ -16,7 +16,7 @@ from starlette.routing import Route
 
 
 class Small(Settings):
-    """Settings of the program; EXPECTED is one of another program."""
+    """The service's settings. EXPECTED stands for a variable that only another service reads."""
 
     words = frozenset({"in-capitals", "slow"})
     also_known = frozenset({"EXPECTED"})
@@ -27,58 +27,58 @@ class Small(Settings):
 
 
 class Thing(BaseModel):
-    """What can be sent."""
+    """The body of POST /things."""
 
     name: str = Field(min_length=1)
 
 
 async def ready() -> str:
-    """Whether a file stands where the test puts it."""
+    """Return "" once the test has created the file `ready`, and until then a reason."""
     return "" if os.path.exists("ready") else "no file"
 
 
 settings = Small.load()
 service = Service(settings, ready)
 app = FastAPI(telemetry={"tracing": False, "metrics": False, "logs": False})
-other = calls.client(f"http://127.0.0.1:{settings.other_port}", timeout_s=5)
+second_app_client = calls.client(f"http://127.0.0.1:{settings.other_port}", timeout_s=5)
 
 
 @app.get("/things/{name}")
 async def thing(name: str) -> dict[str, str]:
-    """The name, in capitals if a sabotage says so."""
+    """Echo the name, in upper case if the sabotage in-capitals is on."""
     return {"name": name.upper() if sabotaged("in-capitals") else name}
 
 
 @app.post("/things")
 async def make(body: Thing) -> Thing:
-    """What was sent."""
+    """Log an event, and echo the body."""
     log.event("made", "a thing was made", thing=body.name)
     return body
 
 
 @app.get("/taken")
 async def taken() -> None:
-    """Refuses."""
+    """Reject the request with 409."""
     raise Refusal(409, "taken", "Somebody was faster.", {"retry-after": "1"}, left=3)
 
 
 @app.get("/defect")
 async def defect() -> None:
-    """Fails."""
+    """Raise an unexpected exception."""
     raise ZeroDivisionError("a defect")
 
 
 @app.get("/asked")
-async def asked() -> dict[str, str]:
-    """What the other application was told beside the request."""
-    headers: dict[str, str] = (await other.get("/headers")).json()
+async def forwarded_headers() -> dict[str, str]:
+    """Call the second application, and return the headers that it received."""
+    headers: dict[str, str] = (await second_app_client.get("/headers")).json()
     return headers
 
 
 async def headers(request: Request) -> JSONResponse:
-    """The headers that came."""
+    """Echo the request's headers."""
     return JSONResponse(dict(request.headers))
 
 
-beside = Starlette(routes=[Route("/headers", headers), Route("/headers/{name}", headers)])
-service.run((service.wrap(app), settings.port), (service.wrap(beside), settings.other_port), host="127.0.0.1")
+second_app = Starlette(routes=[Route("/headers", headers), Route("/headers/{name}", headers)])
+service.run((service.wrap(app), settings.port), (service.wrap(second_app), settings.other_port), host="127.0.0.1")

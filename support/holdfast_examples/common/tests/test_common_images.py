@@ -1,4 +1,4 @@
-"""What images.yaml and the manifests say must exist, and fit each other."""
+"""The shared images.yaml, Containerfiles and manifests are consistent with each other."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import yaml
 from ref_testing import COMMON
 
 IMAGES: dict[str, Any] = yaml.safe_load((COMMON / "images.yaml").read_text())
-LISTS = sorted((COMMON / "requirements").glob("*.txt"))
+REQUIREMENTS_FILES = sorted((COMMON / "requirements").glob("*.txt"))
 
 
 @pytest.mark.parametrize("name", IMAGES)
@@ -23,15 +23,15 @@ def test_an_image_copies_what_it_is_given_and_nothing_else(name: str) -> None:
     assert copied == given
 
 
-@pytest.mark.parametrize("file", LISTS, ids=lambda file: str(file.name))
+@pytest.mark.parametrize("file", REQUIREMENTS_FILES, ids=lambda file: str(file.name))
 def test_every_package_is_pinned(file: Any) -> None:
     lines = [line.split("#")[0].strip() for line in file.read_text().splitlines()]
-    loose = [line for line in lines if line and not line.startswith("--") and "==" not in line]
-    assert loose == []
+    unpinned = [line for line in lines if line and not line.startswith("--") and "==" not in line]
+    assert unpinned == []
 
 
 def test_the_manifests_name_images_that_are_built() -> None:
     files = list((COMMON / "manifests").rglob("*.yaml"))
-    found = {name for file in files for name in re.findall(r"image: (\S+)", file.read_text())}
-    assert found == {"holdfast/fault-proxy:1", "holdfast/jaeger:1", "holdfast/postgres:1"}
-    assert {f"docker.io/{name}" for name in found} <= {name for entry in IMAGES.values() for name in entry["names"]}
+    images = {name for file in files for name in re.findall(r"image: (\S+)", file.read_text())}
+    assert images == {"holdfast/fault-proxy:1", "holdfast/jaeger:1", "holdfast/postgres:1"}
+    assert {f"docker.io/{name}" for name in images} <= {name for entry in IMAGES.values() for name in entry["names"]}

@@ -1,4 +1,4 @@
-"""The pool of the reference systems, on a real PostgreSQL."""
+"""The examples' connection pool, against a real PostgreSQL."""
 
 import subprocess
 import tempfile
@@ -28,12 +28,14 @@ asyncio.run(main())
 """
 
 
-def test_a_transaction_is_one_after_a_check_that_was_cancelled():
+def test_transactions_work_after_a_cancelled_connection_check():
     with tempfile.TemporaryDirectory() as folder:
         server = Postgres(Path(folder), Path("/dev/null"), {})
         try:
-            words = [PYTHON, "-c", PROGRAM, folder, str(server.port)]
-            ended = subprocess.run(words, env=surroundings(), capture_output=True, text=True, timeout=60, check=False)
+            command = [PYTHON, "-c", PROGRAM, folder, str(server.port)]
+            result = subprocess.run(
+                command, env=surroundings(), capture_output=True, text=True, timeout=60, check=False
+            )
         finally:
             server.stop()
-    assert "'yes'" in ended.stdout, ended.stderr
+    assert "'yes'" in result.stdout, result.stderr

@@ -1,4 +1,4 @@
-"""Planned faults, carried out by a real HAProxy in front of a small HTTP service and a small gRPC service."""
+"""Fault injection by a real HAProxy, in front of a small HTTP service and a small gRPC service."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ CALLER = {"x-request-id": "r-1", "x-correlation-id": "acc-1"}
 
 
 class Shelf(BaseHTTPRequestHandler):
-    """A service that remembers who asked."""
+    """An HTTP service that records the requested paths."""
 
     asked: list[str] = []  # noqa: RUF012 - shared on purpose: each request has an instance of its own
 
@@ -36,7 +36,7 @@ class Shelf(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def log_message(self, *_: object) -> None:
-        """Nothing."""
+        """Suppress the access log."""
 
 
 class Proxy(FaultProxy):
@@ -88,9 +88,9 @@ def proxy(running: Proxy) -> Iterator[Proxy]:
         running.set(route, "none")
 
 
-def test_without_a_plan_a_call_is_passed_on_and_logged(proxy: Proxy) -> None:
-    answer = proxy.client.get("/a?b=c", headers={"x-request-id": 'quo"te', "authorization": "Bearer abc"})
-    assert answer.json() == {"left": 3}
+def test_a_call_is_forwarded_and_logged_when_no_fault_is_set(proxy: Proxy) -> None:
+    response = proxy.client.get("/a?b=c", headers={"x-request-id": 'quo"te', "authorization": "Bearer abc"})
+    assert response.json() == {"left": 3}
     (line,) = until(lambda: proxy.calls(request_id='quo"te'))
     assert line.pop("start_ms") == pytest.approx(time.time() * 1000, abs=20_000)  # milliseconds
     assert line.pop("duration_ms") >= 0
@@ -121,24 +121,24 @@ def test_without_a_plan_a_call_is_passed_on_and_logged(proxy: Proxy) -> None:
         ("kind=lost", 502, "{}", True),
     ],
 )
-def test_a_planned_fault_is_carried_out(proxy: Proxy, plan: str, status: int, text: str, reached: bool) -> None:
+def test_http_faults_are_injected(proxy: Proxy, plan: str, status: int, text: str, reached: bool) -> None:
     name = proxy.plan("shelf", plan)
-    answer = proxy.client.get("/planned")
-    assert (answer.status_code, text in answer.text, bool(Shelf.asked)) == (status, True, reached)
+    response = proxy.client.get("/planned")
+    assert (response.status_code, text in response.text, bool(Shelf.asked)) == (status, True, reached)
     (line,) = until(lambda: proxy.calls(fault=name))
     assert (line["server"] == "shelf") == reached
     assert line["duration_ms"] >= (200 if "latency" in plan else 0)
 
 
 @pytest.mark.parametrize("plan", ["kind=cut", "kind=hang,arg=200"])
-def test_a_call_may_end_without_an_answer(proxy: Proxy, plan: str) -> None:
+def test_cut_and_hang_close_the_connection_without_a_response(proxy: Proxy, plan: str) -> None:
     proxy.plan("shelf", plan)
     with pytest.raises(httpx.RemoteProtocolError):
         proxy.client.get("/planned")
     assert Shelf.asked == []
 
 
-def test_a_plan_chooses_its_calls(proxy: Proxy) -> None:
+def test_a_fault_selects_calls_by_count_path_and_id(proxy: Proxy) -> None:
     proxy.plan("shelf", "kind=status,arg=500,every=2,count=1")
     assert [proxy.client.get("/").status_code for _ in range(4)] == [200, 500, 200, 200]
     proxy.plan("shelf", "kind=status,arg=500,match=/api,who=acc-")
@@ -148,7 +148,7 @@ def test_a_plan_chooses_its_calls(proxy: Proxy) -> None:
     assert httpx.get(f"{proxy.client.base_url}", headers={"x-request-id": "r-1"}).status_code == 500
 
 
-def test_a_plan_without_a_near_end_does_nothing(proxy: Proxy) -> None:
+def test_a_fault_is_ignored_without_an_id_or_an_expiry_in_the_near_future(proxy: Proxy) -> None:
     for plan in ("id=a,kind=cut", f"until={int(time.time()) + 9},kind=cut"):
         proxy.set("shelf", plan)
         assert proxy.client.get("/").status_code == 200
@@ -157,9 +157,9 @@ def test_a_plan_without_a_near_end_does_nothing(proxy: Proxy) -> None:
         assert proxy.client.get("/").status_code == 200
 
 
-def test_with_nobody_behind_it_the_proxy_says_so(proxy: Proxy) -> None:
-    answer = httpx.get(f"http://{ADDRESS}:{proxy.ports['gone']}/", trust_env=False)
-    assert (answer.status_code, answer.json()["error"]["code"]) == (503, "unreachable")
+def test_an_unreachable_http_backend_returns_503(proxy: Proxy) -> None:
+    response = httpx.get(f"http://{ADDRESS}:{proxy.ports['gone']}/", trust_env=False)
+    assert (response.status_code, response.json()["error"]["code"]) == (503, "unreachable")
 
 
 @pytest.mark.parametrize(
@@ -176,25 +176,25 @@ def test_with_nobody_behind_it_the_proxy_says_so(proxy: Proxy) -> None:
         ("kind=lost", "UNAVAILABLE", True),
     ],
 )
-def test_faults_of_grpc(proxy: Proxy, echo: Program, plan: str, code: str, reached: bool) -> None:
+def test_grpc_faults_are_injected(proxy: Proxy, echo: Program, plan: str, code: str, reached: bool) -> None:
     name = proxy.plan("echo", plan)
     assert echo.client.get("/say/hello", headers={"x-request-id": name}).json()["code"] == code
     attempts = until(lambda: proxy.calls(request_id=name))
     assert {line["path"] for line in attempts} == {"/small.Echo/Say"}
     assert "-" not in {line["deadline"] for line in attempts}
 
-    def heard() -> bool:
-        return any(one["request_id"] == name for one in echo.events("call"))
+    def reached_service() -> bool:
+        return any(event["request_id"] == name for event in echo.events("call"))
 
-    assert (until(heard) if reached else heard()) == reached  # its line may come after the proxy's
+    assert (until(reached_service) if reached else reached_service()) == reached  # its line may come after the proxy's
 
 
-def test_with_nobody_behind_it_the_proxy_says_so_over_grpc(proxy: Proxy) -> None:
+def test_an_unreachable_grpc_backend_returns_unavailable(proxy: Proxy) -> None:
     with grpc.insecure_channel(f"{ADDRESS}:{proxy.ports['silent']}") as channel, pytest.raises(grpc.RpcError) as error:
         channel.unary_unary("/small.Echo/Say")(b"hello", timeout=5)  # seconds
     assert error.value.code() is grpc.StatusCode.UNAVAILABLE
 
 
 @pytest.mark.usefixtures("proxy")
-def test_figures_are_those_of_haproxy() -> None:
+def test_the_proxy_exports_haproxy_metrics() -> None:
     assert "haproxy_frontend_http_requests_total" in httpx.get(f"http://{ADDRESS}:8404/metrics", trust_env=False).text

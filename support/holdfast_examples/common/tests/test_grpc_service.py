@@ -1,4 +1,4 @@
-"""What every gRPC service of the reference systems does, seen at a small one that really runs."""
+"""The behaviour that all the examples' gRPC services share, tested on a small running service."""
 
 from __future__ import annotations
 
@@ -24,19 +24,19 @@ def echo(start: Callable[..., Program]) -> Program:
 
 
 def health(echo: Program, name: str) -> str:
-    """What it says of itself, or the code of its refusal."""
+    """Return a service's gRPC health status, or the error code if the check fails."""
     with grpc.insecure_channel(echo.environment["TARGET"]) as channel:
         try:
-            told = health_pb2_grpc.HealthStub(channel).Check(health_pb2.HealthCheckRequest(service=name), timeout=5)
-        except grpc.RpcError as refused:
-            return str(refused.code().name)
-    return str(health_pb2.HealthCheckResponse.ServingStatus.Name(told.status))
+            reply = health_pb2_grpc.HealthStub(channel).Check(health_pb2.HealthCheckRequest(service=name), timeout=5)
+        except grpc.RpcError as error:
+            return str(error.code().name)
+    return str(health_pb2.HealthCheckResponse.ServingStatus.Name(reply.status))
 
 
-def test_numbers_go_with_the_call_and_come_back(echo: Program) -> None:
-    told = echo.client.get("/say/hello", headers={"x-request-id": "r-1", "x-correlation-id": "c-1"}).json()
-    assert (told["code"], told["said"]) == ("OK", "hello")
-    assert (told["x-request-id"], told["x-correlation-id"]) == ("r-1", "c-1")
+def test_request_ids_are_propagated_and_returned(echo: Program) -> None:
+    reply = echo.client.get("/say/hello", headers={"x-request-id": "r-1", "x-correlation-id": "c-1"}).json()
+    assert (reply["code"], reply["said"]) == ("OK", "hello")
+    assert (reply["x-request-id"], reply["x-correlation-id"]) == ("r-1", "c-1")
 
 
 @pytest.mark.parametrize(
@@ -47,35 +47,35 @@ def test_numbers_go_with_the_call_and_come_back(echo: Program) -> None:
         ("defect", "UNKNOWN", "Unexpected <class 'ZeroDivisionError'>: a defect", "WARNING"),
     ],
 )
-def test_each_call_is_a_line_and_a_figure(echo: Program, word: str, code: str, details: str | None, level: str) -> None:
-    told = echo.client.get(f"/say/{word}", headers={"x-request-id": f"r-{word}"}).json()
-    assert (told["code"], told.get("details")) == (code, details)
-    (line,) = until(lambda: [one for one in echo.events("call") if one["request_id"] == f"r-{word}"])
+def test_each_call_is_logged_and_counted(echo: Program, word: str, code: str, details: str | None, level: str) -> None:
+    reply = echo.client.get(f"/say/{word}", headers={"x-request-id": f"r-{word}"}).json()
+    assert (reply["code"], reply.get("details")) == (code, details)
+    (line,) = until(lambda: [event for event in echo.events("call") if event["request_id"] == f"r-{word}"])
     assert (line["method"], line["code"], line["level"], line["letters"]) == ("Say", code, level, len(word))
-    (request,) = until(lambda: [one for one in echo.events("request") if one["request_id"] == f"r-{word}"])
+    (request,) = until(lambda: [event for event in echo.events("request") if event["request_id"] == f"r-{word}"])
     assert line["trace_id"] == request["trace_id"]
     assert f'grpc_requests_total{{code="{code}",method="Say"}}' in echo.client.get("/metrics").text
 
 
 def test_a_defect_is_logged_with_its_cause(echo: Program) -> None:
     echo.client.get("/say/defect", headers={"x-request-id": "r-cause"})
-    (defect,) = until(lambda: [one for one in echo.events("unhandled") if one["request_id"] == "r-cause"])
+    (defect,) = until(lambda: [event for event in echo.events("unhandled") if event["request_id"] == "r-cause"])
     assert "ZeroDivisionError: a defect" in defect["exc_info"]
 
 
-def test_a_caller_may_try_again_what_the_service_cannot_do_now(echo: Program) -> None:
-    """Only as long as it has heard nothing of an answer."""
+def test_a_client_can_retry_an_unavailable_call(echo: Program) -> None:
+    """A gRPC client retries only if it has not received response headers."""
     assert echo.client.get("/say/away", headers={"x-request-id": "r-again"}).json()["code"] == "UNAVAILABLE"
-    until(lambda: len([one for one in echo.events("call") if one["request_id"] == "r-again"]) == 3)
+    until(lambda: len([event for event in echo.events("call") if event["request_id"] == "r-again"]) == 3)
 
 
-@pytest.mark.parametrize(("name", "told"), [("", "SERVING"), ("small.Echo", "SERVING"), ("small.Other", "NOT_FOUND")])
-def test_health_is_told_of_the_server_and_of_the_service(echo: Program, name: str, told: str) -> None:
-    assert health(echo, name) == told
+@pytest.mark.parametrize(("name", "status"), [("", "SERVING"), ("small.Echo", "SERVING"), ("small.Other", "NOT_FOUND")])
+def test_health_is_reported_for_the_server_and_the_service(echo: Program, name: str, status: str) -> None:
+    assert health(echo, name) == status
 
 
-def test_it_ends_in_good_order(echo: Program) -> None:
-    """Unhealthy at once, and open for a while."""
+def test_the_service_shuts_down_gracefully(echo: Program) -> None:
+    """It reports NOT_SERVING immediately, but keeps handling calls while it drains."""
     echo.process.send_signal(signal.SIGTERM)
     until(lambda: health(echo, "small.Echo") == "NOT_SERVING")
     assert echo.client.get("/say/hello").json()["code"] == "OK"

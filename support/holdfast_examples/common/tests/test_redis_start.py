@@ -1,4 +1,4 @@
-"""The role of a cache server at its start, with watchers and server replaced by small scripts."""
+"""The role in which redis-start.sh starts Redis, with small scripts in place of Redis and the Sentinels."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ pytestmark = pytest.mark.servers
 SCRIPT = Path(__file__).parents[1] / "images" / "redis" / "redis-start.sh"
 OWN, OTHER = "redis-1.redis-headless.shop.svc.cluster.local", "redis-2.redis-headless.shop.svc.cluster.local"
 
-# Answers as redis-cli does: `-h <watcher>` names the file with the watcher's answer.
-# Without a watcher it answers as the server in the container; `clients` has the watchers that are connected to it.
+# A fake redis-cli. `-h <Sentinel>` selects the file with that Sentinel's response.
+# Without -h, it responds as the local server. The file `clients` lists the Sentinels that are connected to it.
 REDIS_CLI = """#!/bin/bash
 while [[ $1 == -* ]]; do [[ $1 == -h ]] && watcher=$2; [[ $1 == --raw ]] && shift || shift 2; done
 case "$1" in
@@ -39,24 +39,24 @@ esac
 def start(
     folder: Path, answers: list[str], *, ends: str = "open", role: str = "slave", connected: str = "", **settings: str
 ) -> str:
-    """What the script said, and the configuration that it gave to the server.
+    """Run the start script, and return its output, which includes the configuration that it passed to Redis.
 
-    `ends` is what it is watched for: `waiting` for its watchers, `open` for writes, or `closed` after a look.
+    `ends` is the state to wait for: `waiting` for the Sentinels, `open` for writes, or still `closed` after a poll.
     """
-    programs, told = folder / "bin", folder / "answers"
+    programs, responses = folder / "bin", folder / "answers"
     programs.mkdir()
-    told.mkdir()
+    responses.mkdir()
     for name, text in (("redis-cli", REDIS_CLI), ("redis-server", "#!/bin/bash\ncat\n")):
         (programs / name).write_text(text)
         (programs / name).chmod(0o755)
     for number, answer in enumerate(answers):
-        (told / f"redis-sentinel-{number}").write_text(answer and f"{answer}\n")
-    (told / "role").write_text(f"{role}\n")
-    (told / "clients").write_text(connected)
-    (told / "looks").touch()
+        (responses / f"redis-sentinel-{number}").write_text(answer and f"{answer}\n")
+    (responses / "role").write_text(f"{role}\n")
+    (responses / "clients").write_text(connected)
+    (responses / "looks").touch()
     environment = {
         "PATH": f"{programs}:{os.environ['PATH']}",
-        "ANSWERS": str(told),
+        "ANSWERS": str(responses),
         "REDIS_FOLDER": str(folder),
         "POD_NAME": "redis-1",
         "POD_NAMESPACE": "shop",
@@ -77,8 +77,8 @@ def start(
             until(lambda: "waiting until" in (folder / "output").read_text())
         else:
             assert process.wait(LONGEST_S) == 0
-            # Whoever looks a second time was not content with the first look.
-            until(lambda: commands(folder) if ends == "open" else len((told / "looks").read_text()) > 1)
+            # A second poll shows that the first one did not enable writes.
+            until(lambda: commands(folder) if ends == "open" else len((responses / "looks").read_text()) > 1)
     finally:
         with suppress(ProcessLookupError):  # it may all have ended by itself
             os.killpg(process.pid, signal.SIGKILL)
@@ -87,25 +87,25 @@ def start(
 
 
 def commands(folder: Path) -> str:
-    """What the server was told after its start."""
-    told = folder / "answers" / "set"
-    return told.read_text() if told.exists() else ""
+    """Return the CONFIG commands that the server received after it started."""
+    file = folder / "answers" / "set"
+    return file.read_text() if file.exists() else ""
 
 
-def test_two_watchers_that_name_itself_make_it_master(tmp_path):
-    told = start(tmp_path, [f"{OWN} master", f"{OWN} master", ""])
-    assert "replicaof" not in told
-    assert "appendonly yes" in told
+def test_it_starts_as_master_if_two_sentinels_name_it(tmp_path):
+    output = start(tmp_path, [f"{OWN} master", f"{OWN} master", ""])
+    assert "replicaof" not in output
+    assert "appendonly yes" in output
 
 
-def test_its_own_address_is_itself_too(tmp_path):
-    told = start(tmp_path, ["10.0.0.7 master", "10.0.0.7 master", ""])
-    assert "replicaof" not in told
+def test_it_recognizes_itself_by_its_ip_address(tmp_path):
+    output = start(tmp_path, ["10.0.0.7 master", "10.0.0.7 master", ""])
+    assert "replicaof" not in output
 
 
-def test_another_master_makes_it_a_follower(tmp_path):
-    told = start(tmp_path, [f"{OTHER} master", f"{OWN} master", f"{OTHER} master"])
-    assert f"replicaof {OTHER} 6379" in told
+def test_it_starts_as_a_replica_if_another_server_is_master(tmp_path):
+    output = start(tmp_path, [f"{OTHER} master", f"{OWN} master", f"{OTHER} master"])
+    assert f"replicaof {OTHER} 6379" in output
 
 
 @pytest.mark.parametrize(
@@ -122,14 +122,14 @@ def test_it_waits_rather_than_guesses(tmp_path, answers):
     assert "appendonly" not in start(tmp_path, answers, ends="waiting")
 
 
-def test_sabotage_takes_the_first_server_whatever_the_watchers_say(tmp_path):
-    told = start(tmp_path, [f"{OWN} master"] * 3, REDIS_START_ROLE="by-name")
-    assert "replicaof redis-0.redis-headless.shop.svc.cluster.local 6379" in told
+def test_the_by_name_sabotage_ignores_the_sentinels(tmp_path):
+    output = start(tmp_path, [f"{OWN} master"] * 3, REDIS_START_ROLE="by-name")
+    assert "replicaof redis-0.redis-headless.shop.svc.cluster.local 6379" in output
 
 
-def test_a_follower_is_open_for_writes_at_once(tmp_path):
-    told = start(tmp_path, [f"{OTHER} master"] * 3, role="slave")
-    assert "min-replicas-to-write 1000" in told
+def test_a_replica_lifts_the_write_block_immediately(tmp_path):
+    output = start(tmp_path, [f"{OTHER} master"] * 3, role="slave")
+    assert "min-replicas-to-write 1000" in output
     assert commands(tmp_path) == "CONFIG SET min-replicas-to-write 1\n"
 
 
@@ -146,18 +146,18 @@ def test_a_follower_is_open_for_writes_at_once(tmp_path):
     ],
     ids=["all", "two of three", "by address", "one connected", "none connected", "others see it", "down for two"],
 )
-def test_a_master_is_open_for_writes_when_two_watchers_are_connected_and_see_it(tmp_path, answers, connected, opens):
+def test_a_master_accepts_writes_once_two_connected_sentinels_confirm_it(tmp_path, answers, connected, opens):
     start(tmp_path, answers, ends="open" if opens else "closed", role="master", connected=connected)
     assert bool(commands(tmp_path)) == opens
 
 
-def test_a_replica_that_was_promoted_before_its_first_look_is_open_for_writes(tmp_path):
-    told = start(tmp_path, [f"{OWN} master"] * 3, role="master", connected="0 1 2", REDIS_START_ROLE="by-name")
-    assert "replicaof redis-0" in told
+def test_a_replica_promoted_before_the_first_poll_accepts_writes(tmp_path):
+    output = start(tmp_path, [f"{OWN} master"] * 3, role="master", connected="0 1 2", REDIS_START_ROLE="by-name")
+    assert "replicaof redis-0" in output
     assert commands(tmp_path) == "CONFIG SET min-replicas-to-write 1\n"
 
 
-def test_a_master_whose_successor_has_been_chosen_stays_closed(tmp_path):
+def test_a_replaced_master_keeps_blocking_writes(tmp_path):
     answers = [f"{OTHER} master"] * 3
     start(tmp_path, answers, ends="closed", role="master", connected="0 1 2", REDIS_START_ROLE="by-name")
     assert commands(tmp_path) == ""

@@ -1,4 +1,4 @@
-"""What the YAML files of each reference system say fits its code and each other."""
+"""Each example's YAML files are consistent with its code and with each other."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ import yaml
 from ref_common.settings import Settings
 from ref_testing import COMMON
 
-# Those that are built upon the image `services`.
+# The examples that build on the image `services`.
 SYSTEMS = sorted(path.parent.name for path in COMMON.parent.glob("*/app/*/sabotages.py"))
-# Workloads that components bring, and what each is waited for as.
+# The workload that each kustomize component adds, as `wait_for` names it.
 COMPONENTS = {"fault-proxy": "Deployment/fault-proxy", "trace-store": "Deployment/trace-store"}
 Object = dict[str, Any]
 
@@ -40,17 +40,19 @@ class System:
     def workloads(self) -> list[Object]:
         return self.of_kind("Deployment", "StatefulSet")
 
-    def told(self, container: Object) -> set[str]:
-        """Names in the environment of a program; without `envFrom` it is told all settings by a patch."""
-        maps = {one["metadata"]["name"]: one["data"] for one in self.of_kind("ConfigMap")}
+    def variable_names(self, container: Object) -> set[str]:
+        """Return a container's environment variable names. Without `envFrom`, a patch gives it all the settings."""
+        maps = {config_map["metadata"]["name"]: config_map["data"] for config_map in self.of_kind("ConfigMap")}
         settings = {name for name, data in maps.items() if "".join(data).isupper()} - {"fault-proxy"}  # not files
         named = [source["configMapRef"]["name"] for source in container.get("envFrom", [])] or settings
-        return {one["name"] for one in container.get("env", [])} | {key for name in named for key in maps[name]}
+        return {variable["name"] for variable in container.get("env", [])} | {
+            key for name in named for key in maps[name]
+        }
 
 
 @pytest.fixture(params=SYSTEMS)
 def system(request: pytest.FixtureRequest) -> System:
-    """One system after the other."""
+    """Return each example system in turn."""
     return _system(request.param)
 
 
@@ -59,25 +61,29 @@ def _system(package: str) -> System:
     return System(package)
 
 
-def test_every_program_reads_what_it_is_told_and_is_told_what_it_needs(system: System) -> None:
-    programs = [one for one in system.of_kind("Deployment") if one["metadata"]["labels"].get("runs") == "service"]
+def test_every_service_gets_its_required_settings_and_no_unused_ones(system: System) -> None:
+    programs = [
+        workload for workload in system.of_kind("Deployment") if workload["metadata"]["labels"].get("runs") == "service"
+    ]
     assert programs
     for program in programs:
         (container,) = program["spec"]["template"]["spec"]["containers"]
         module = import_module(container["args"][0])
         module = import_module(f"{module.__name__}.__main__") if hasattr(module, "__path__") else module
         (settings,) = (
-            one
-            for one in vars(module).values()
-            if isinstance(one, type) and issubclass(one, Settings) and _name(one) == program["metadata"]["name"]
+            member
+            for member in vars(module).values()
+            if isinstance(member, type)
+            and issubclass(member, Settings)
+            and _service_name(member) == program["metadata"]["name"]
         )
         read = {name.upper() for name in settings.model_fields} | settings.also_known
         needed = {name.upper() for name, field in settings.model_fields.items() if field.is_required()}
-        told = {name for name in system.told(container) if not name.startswith("OTEL_")}
-        assert (told - read, needed - told) == (set(), set()), program["metadata"]["name"]
+        provided = {name for name in system.variable_names(container) if not name.startswith("OTEL_")}
+        assert (provided - read, needed - provided) == (set(), set()), program["metadata"]["name"]
 
 
-def _name(settings: type[Settings]) -> object:
+def _service_name(settings: type[Settings]) -> object:
     return settings.model_fields["service_name"].default
 
 
@@ -87,13 +93,13 @@ def test_settings_are_text(system: System) -> None:
 
 
 def test_every_switch_is_guarded_once_and_in_the_catalogue(system: System) -> None:
-    words = import_module(f"{system.package}.sabotages").WORDS
+    switches = import_module(f"{system.package}.sabotages").WORDS
     code = "".join(path.read_text() for path in (system.home / "app").rglob("*.py"))
-    assert {word: code.count(f'sabotaged("{word}")') for word in words} == dict.fromkeys(words, 1)
+    assert {word: code.count(f'sabotaged("{word}")') for word in switches} == dict.fromkeys(switches, 1)
     named = {step["switch"] for entry in system.variants for step in entry.get("steps", []) if "switch" in step}
     overlays = "".join(path.read_text() for path in (system.home / "sabotages").glob("*/kustomization.yaml"))
     named |= set(re.findall(r"SABOTAGE: ([\w-]+)", overlays))
-    assert {switch.partition("=")[0] for switch in named} == words
+    assert {switch.partition("=")[0] for switch in named} == switches
 
 
 def test_every_folder_of_a_variant_is_there_and_used(system: System) -> None:
@@ -106,7 +112,7 @@ def test_ids_are_unique(system: System) -> None:
     assert len(ids) == len(set(ids))
 
 
-def test_what_a_sabotage_changes_is_there(system: System) -> None:
+def test_every_object_that_a_sabotage_changes_exists(system: System) -> None:
     there = {(document["kind"].lower(), document["metadata"]["name"]) for document in system.documents}
     for entry in system.variants:
         changed = {(step["patch"]["kind"], step["patch"]["name"]) for step in entry.get("steps", []) if "patch" in step}
@@ -114,21 +120,23 @@ def test_what_a_sabotage_changes_is_there(system: System) -> None:
         assert changed | restarted <= there, entry["id"]
 
 
-def test_every_secret_that_a_pod_takes_is_made_at_delivery(system: System) -> None:
+def test_every_secret_that_a_pod_uses_is_generated(system: System) -> None:
     made = {(name, key) for name, keys in system.read("secrets.yaml").items() for key in keys}
     for workload in system.workloads():
         pod = workload["spec"]["template"]["spec"]
         for container in pod["containers"] + pod.get("initContainers", []):
-            sources = [one.get("valueFrom", {}) for one in container.get("env", [])]
-            references = [one["secretKeyRef"] for one in sources if "secretKeyRef" in one]
-            assert {(one["name"], one["key"]) for one in references} <= made
-            whole = {one["secretRef"]["name"] for one in container.get("envFrom", []) if "secretRef" in one}
-            assert whole <= {name for name, _ in made}
+            sources = [variable.get("valueFrom", {}) for variable in container.get("env", [])]
+            references = [source["secretKeyRef"] for source in sources if "secretKeyRef" in source]
+            assert {(reference["name"], reference["key"]) for reference in references} <= made
+            secret_names = {
+                source["secretRef"]["name"] for source in container.get("envFrom", []) if "secretRef" in source
+            }
+            assert secret_names <= {name for name, _ in made}
 
 
 def test_delivery_waits_for_every_workload(system: System) -> None:
-    own = {f"{workload['kind']}/{workload['metadata']['name']}" for workload in system.workloads()}
-    assert set(system.read("delivery.yaml")["wait_for"]) == own | {COMPONENTS[name] for name in system.components}
+    workloads = {f"{workload['kind']}/{workload['metadata']['name']}" for workload in system.workloads()}
+    assert set(system.read("delivery.yaml")["wait_for"]) == workloads | {COMPONENTS[name] for name in system.components}
 
 
 def test_every_service_and_budget_reaches_a_workload(system: System) -> None:

@@ -1,4 +1,4 @@
-"""What every HTTP service of the reference systems does, seen at a small one that really runs."""
+"""The behaviour that all the examples' HTTP services share, tested on a small running service."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ CALLER = {"x-request-id": "r-1", "x-correlation-id": "c.1", "traceparent": f"00-
 
 @pytest.fixture(scope="module")
 def small(start: Callable[..., Program]) -> Program:
-    """The service as it is delivered."""
+    """Start the service without any sabotage."""
     program = start("small_service.py", PASSWORD=WORD, EXPECTED="1", MISSPELT="1")
     until(program.answers)
     return program
@@ -35,25 +35,30 @@ def variant(start: Callable[..., Program]) -> Program:
     return program
 
 
-def test_numbers_of_the_caller_are_taken_over_and_passed_on(small: Program) -> None:
-    answer = small.client.get("/asked", headers=CALLER)
-    told = answer.json()
-    assert {name: answer.headers[name] for name in ("x-request-id", "x-correlation-id", "x-served-by")} == {
+def test_the_callers_ids_are_kept_and_propagated(small: Program) -> None:
+    response = small.client.get("/asked", headers=CALLER)
+    forwarded = response.json()
+    assert {name: response.headers[name] for name in ("x-request-id", "x-correlation-id", "x-served-by")} == {
         "x-request-id": "r-1",
         "x-correlation-id": "c.1",
         "x-served-by": "small-0",
     }
-    assert (told["x-request-id"], told["x-correlation-id"]) == ("r-1", "c.1")
-    assert told["traceparent"].split("-")[1] == TRACE
-    assert told["traceparent"] != CALLER["traceparent"], "the service's own span is the parent"
+    assert (forwarded["x-request-id"], forwarded["x-correlation-id"]) == ("r-1", "c.1")
+    assert forwarded["traceparent"].split("-")[1] == TRACE
+    assert forwarded["traceparent"] != CALLER["traceparent"], "the service's own span is the parent"
 
 
-def test_a_number_that_is_not_acceptable_is_replaced_and_never_logged(small: Program) -> None:
-    answer = small.client.get("/things/a", headers={"x-request-id": "two words", "x-correlation-id": "c" * 129})
-    made = answer.headers["x-request-id"]
-    assert len(made) == 36  # characters of a UUID
-    replaced = until(lambda: [one for one in small.events("header_replaced") if one["request_id"] == made])
-    assert [(one["header"], one["length"]) for one in replaced] == [("x-request-id", 9), ("x-correlation-id", 129)]
+def test_an_invalid_id_is_replaced_and_never_logged(small: Program) -> None:
+    response = small.client.get("/things/a", headers={"x-request-id": "two words", "x-correlation-id": "c" * 129})
+    generated_id = response.headers["x-request-id"]
+    assert len(generated_id) == 36  # characters of a UUID
+    replaced = until(
+        lambda: [event for event in small.events("header_replaced") if event["request_id"] == generated_id]
+    )
+    assert [(event["header"], event["length"]) for event in replaced] == [
+        ("x-request-id", 9),
+        ("x-correlation-id", 129),
+    ]
     assert "two words" not in small.text
 
 
@@ -84,21 +89,21 @@ def test_a_number_that_is_not_acceptable_is_replaced_and_never_logged(small: Pro
     ],
     ids=["refusal", "no page", "no method", "invalid", "defect"],
 )
-def test_every_refusal_has_one_form(
+def test_every_error_response_has_the_same_format(
     small: Program, method: str, path: str, body: object, status: int, error: dict[str, object]
 ) -> None:
-    answer = small.client.request(method, path, json=body, headers=CALLER)
-    assert answer.status_code == status
-    assert answer.json() == {"error": error, "requestId": "r-1", "correlationId": "c.1"}
+    response = small.client.request(method, path, json=body, headers=CALLER)
+    assert response.status_code == status
+    assert response.json() == {"error": error, "requestId": "r-1", "correlationId": "c.1"}
 
 
-def test_a_refusal_may_have_headers(small: Program) -> None:
+def test_an_error_response_can_have_headers(small: Program) -> None:
     assert small.client.get("/taken").headers["retry-after"] == "1"
 
 
 def test_each_request_is_a_line_in_the_log(small: Program) -> None:
     small.client.get("/things/ring?coupon=secret", headers=CALLER | {"x-request-id": "r-log"})
-    (line,) = until(lambda: [one for one in small.events("request") if one["request_id"] == "r-log"])
+    (line,) = until(lambda: [event for event in small.events("request") if event["request_id"] == "r-log"])
     assert line.pop("duration_ms") >= 0
     assert line.pop("ts").endswith("+00:00")
     assert len(line.pop("span_id")) == 16  # hexadecimal digits
@@ -121,21 +126,21 @@ def test_each_request_is_a_line_in_the_log(small: Program) -> None:
 
 def test_a_defect_is_logged_with_its_cause(small: Program) -> None:
     small.client.get("/defect", headers={"x-request-id": "r-defect"})
-    (line,) = until(lambda: [one for one in small.events("request") if one["request_id"] == "r-defect"])
-    (defect,) = [one for one in small.events("unhandled") if one["request_id"] == "r-defect"]
+    (line,) = until(lambda: [event for event in small.events("request") if event["request_id"] == "r-defect"])
+    (defect,) = [event for event in small.events("unhandled") if event["request_id"] == "r-defect"]
     assert (line["level"], line["status"], defect["level"]) == ("ERROR", 500, "ERROR")
     assert "ZeroDivisionError: a defect" in defect["exc_info"]
 
 
-def test_the_program_says_what_it_was_told_but_no_secret(small: Program) -> None:
-    (said,) = small.events("settings")
-    assert said["unread"] == ["MISSPELT"]
-    assert said["settings"]["port"] == small.port
+def test_the_settings_are_logged_without_secrets(small: Program) -> None:
+    (logged,) = small.events("settings")
+    assert logged["unread"] == ["MISSPELT"]
+    assert logged["settings"]["port"] == small.port
     assert WORD not in small.text
     assert small.events("sabotage_active") == []
 
 
-def test_health_and_figures_are_told_and_leave_no_line(small: Program) -> None:
+def test_health_and_metrics_endpoints_respond_and_are_not_logged(small: Program) -> None:
     assert small.client.get("/livez").json() == {"status": "ok", "reason": ""}
     unready = small.client.get("/readyz")
     assert (unready.status_code, unready.json()) == (503, {"status": "unavailable", "reason": "no file"})
@@ -143,42 +148,42 @@ def test_health_and_figures_are_told_and_leave_no_line(small: Program) -> None:
     assert small.client.get("/readyz").status_code == 200
     small.client.get("/things/figures")
     small.client.get("/nowhere")
-    figures = small.client.get("/metrics").text
-    assert 'http_requests_total{method="GET",route="/things/{name}",status="200"}' in figures
-    assert 'http_requests_total{method="GET",route="unmatched",status="404"}' in figures
-    assert 'http_request_duration_seconds_bucket{le="0.2",method="GET",route="/things/{name}"}' in figures
-    assert "settings_unread 1.0" in figures
-    assert "sabotage_active{" not in figures
-    assert "process_resident_memory_bytes" in figures
-    assert not {one["path"] for one in small.events("request")} & {"/livez", "/readyz", "/metrics"}
+    metrics = small.client.get("/metrics").text
+    assert 'http_requests_total{method="GET",route="/things/{name}",status="200"}' in metrics
+    assert 'http_requests_total{method="GET",route="unmatched",status="404"}' in metrics
+    assert 'http_request_duration_seconds_bucket{le="0.2",method="GET",route="/things/{name}"}' in metrics
+    assert "settings_unread 1.0" in metrics
+    assert "sabotage_active{" not in metrics
+    assert "process_resident_memory_bytes" in metrics
+    assert not {event["path"] for event in small.events("request")} & {"/livez", "/readyz", "/metrics"}
 
 
 def test_an_application_without_fastapi_names_its_routes_too(small: Program) -> None:
     small.client.get("/asked", headers={"x-request-id": "r-starlette"})
 
     def routes() -> set[str]:
-        return {one["route"] for one in small.events("request") if one["request_id"] == "r-starlette"}
+        return {event["route"] for event in small.events("request") if event["request_id"] == "r-starlette"}
 
-    # A line is written after the answer, the caller's own as the last.
+    # Each line is written after its response, and that of the outer request comes last.
     until(lambda: len(routes()) > 1)
     assert routes() == {"/headers", "/asked"}
 
 
-def test_a_sabotage_is_active_and_said(variant: Program) -> None:
+def test_an_active_sabotage_appears_in_the_log_and_the_metrics(variant: Program) -> None:
     assert variant.client.get("/things/ring").json()["name"] == "RING"
-    (said,) = variant.events("sabotage_active")
-    assert said["words"] == ["in-capitals", "slow"]
+    (logged,) = variant.events("sabotage_active")
+    assert logged["words"] == ["in-capitals", "slow"]
     assert 'sabotage_active{word="in-capitals"} 1.0' in variant.client.get("/metrics").text
 
 
-def test_harmless_changes_are_seen_and_break_nothing(variant: Program) -> None:
-    answer = variant.client.get("/things/ring")
-    assert answer.text.startswith('{"x-more":{"nobody":"asked"},"name":')
-    assert answer.elapsed.total_seconds() >= 0.15
+def test_extra_fields_and_response_delay_take_effect(variant: Program) -> None:
+    response = variant.client.get("/things/ring")
+    assert response.text.startswith('{"x-more":{"nobody":"asked"},"name":')
+    assert response.elapsed.total_seconds() >= 0.15
 
 
-def test_it_ends_in_good_order(start: Callable[..., Program]) -> None:
-    """Unready at once, open to everybody for a while, and nobody's answer is cut."""
+def test_the_service_shuts_down_gracefully(start: Callable[..., Program]) -> None:
+    """It fails readiness immediately, keeps serving while it drains, and finishes the requests in flight."""
     program = start("small_service.py", DRAIN_S="1", RESPONSE_DELAY_MS="1500")
     until(program.answers)
     with socket.create_connection(("127.0.0.1", program.port)) as open_request:
@@ -188,10 +193,10 @@ def test_it_ends_in_good_order(start: Callable[..., Program]) -> None:
         until(lambda: program.events("stopping"))
         unready = program.client.get("/readyz")
         assert (unready.status_code, unready.json()["reason"]) == (503, "ending")
-        answer = open_request.makefile("rb").read().decode()
-    assert answer.startswith("HTTP/1.1 200")
-    assert "\r\nconnection: close\r\n" in answer
-    assert json.loads(answer.partition("\r\n\r\n")[2]) == {"name": "late"}
+        response = open_request.makefile("rb").read().decode()
+    assert response.startswith("HTTP/1.1 200")
+    assert "\r\nconnection: close\r\n" in response
+    assert json.loads(response.partition("\r\n\r\n")[2]) == {"name": "late"}
     assert program.process.wait(LONGEST_S) == 0
 
 
@@ -203,7 +208,7 @@ def test_it_ends_in_good_order(start: Callable[..., Program]) -> None:
         ({"LOG_LEVEL": "LOUD"}, "setting LOG_LEVEL: Input should be 'DEBUG', 'INFO', 'WARNING' or 'ERROR'"),
     ],
 )
-def test_a_setting_that_cannot_be_read_ends_the_program_with_its_name(
+def test_an_invalid_setting_exits_with_a_message_that_names_it(
     start: Callable[..., Program], settings: dict[str, str], sentence: str
 ) -> None:
     program = start("small_service.py", **settings)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Starts the fault proxy. ROUTES has a line for each service: name, `http` or `grpc`, port here, host:port of the service.
+# Starts the fault proxy. ROUTES has one line per service: name, `http` or `grpc`, listening port, upstream host:port.
 set -euo pipefail
 export FAULT_PROXY_FILES=${FAULT_PROXY_FILES:-/etc/fault-proxy}
 export FAULT_PROXY_ADDRESS=${FAULT_PROXY_ADDRESS:-0.0.0.0}
@@ -9,7 +9,7 @@ export FAULT_PROXY_MAP=$run/faults.map
 awk 'NF {print $1, "none"}' <<<"$ROUTES" >"$FAULT_PROXY_MAP"
 while read -r name kind port target; do
   [[ -n $name ]] || continue
-  until getent ahosts "${target%:*}" >/dev/null; do sleep 0.5; done # seconds between two look-ups
+  until getent ahosts "${target%:*}" >/dev/null; do sleep 0.5; done # wait until the name resolves
   protocol=
   if [[ $kind == grpc ]]; then protocol='proto h2'; fi
   cat <<END

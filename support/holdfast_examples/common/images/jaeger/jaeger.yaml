@@ -1,4 +1,4 @@
-# One way in, one store, one way to ask. Jaeger's sample opens a dozen more ports.
+# A minimal Jaeger: one receiver, one store and one query endpoint. Its sample configuration opens a dozen more ports.
 service:
   extensions: [jaeger_storage, jaeger_query, healthcheckv2]
   pipelines:
@@ -9,11 +9,11 @@ extensions:
   jaeger_query:
     storage: {traces: memory}
     http: {endpoint: "0.0.0.0:16686"}
-    grpc: {endpoint: "127.0.0.1:16685"}   # nobody asks there, and it cannot be left out
+    grpc: {endpoint: "127.0.0.1:16685"}   # unused, but cannot be disabled
   healthcheckv2: {use_v2: true, http: {endpoint: "0.0.0.0:13133"}}
 receivers:
   otlp: {protocols: {http: {endpoint: "0.0.0.0:4318"}}}
 processors:
-  batch: {timeout: 200ms}                 # how long a span may be missing from an answer
+  batch: {timeout: 200ms}                 # the longest delay before a span can be queried
 exporters:
   jaeger_storage_exporter: {trace_storage: memory}

@@ -1,3 +1,3 @@
 #!/bin/sh
-# Patroni's command line with this member's own configuration.
+# Runs patronictl with this member's configuration.
 exec python3 -c 'from patroni.ctl import ctl; ctl(prog_name="patronictl")' -c /run/postgresql/patroni "$@"

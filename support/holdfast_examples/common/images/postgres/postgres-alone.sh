@@ -1,20 +1,21 @@
 #!/bin/bash
-# Starts one database server with nothing above it; further settings (-c name=value) are arguments. An empty claim is filled
-# from /etc/postgres/*.sql, which read passwords from the environment: \getenv app_password APP_PASSWORD
+# Starts a standalone PostgreSQL, without Patroni. Pass further settings as arguments (-c name=value). An empty volume
+# is initialized from /etc/postgres/*.sql. These files read passwords from the environment, as in `\getenv app_password
+# APP_PASSWORD`.
 set -euo pipefail
 claim=${PGCLAIM:-/var/lib/postgresql/data}
 run=${PGRUN:-/run/postgresql}
 sql=${PGSQL:-/etc/postgres}
 data=$claim/pgroot
 
-# A pod deleted by force has a successor on the same claim while its own server is still ending: one at a time.
+# After a forced deletion, the old pod may still be shutting down on the same volume. Wait for it.
 exec {lock}>"$claim/lock"
 flock "$lock"
-rm -f "$run"/*.pid "$run"/.s.PGSQL* "$data/postmaster.pid" # they would name processes that are gone
+rm -f "$run"/*.pid "$run"/.s.PGSQL* "$data/postmaster.pid" # stale files from the previous container
 
 settings=(-c "unix_socket_directories=$run" -c "external_pid_file=$run/postmaster.pid" -c timezone=UTC
   -c "max_connections=${MAX_CONNECTIONS:-80}" -c shared_buffers=32MB)
-if [[ ! -e $data/filled ]]; then # an interrupted beginning is none
+if [[ ! -e $data/filled ]]; then # also start over after an interrupted initialization
   rm -rf "$data"
   initdb --pgdata="$data" --username=postgres --encoding=UTF8 --locale=C.UTF-8 --data-checksums \
     --auth-local=peer --auth-host=scram-sha-256 >/dev/null

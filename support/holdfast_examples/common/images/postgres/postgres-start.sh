@@ -1,12 +1,12 @@
 #!/bin/bash
-# Starts one database member: Patroni, which starts PostgreSQL. Patroni reads every file of a folder, so what differs
-# between members is one more file beside those of the ConfigMap.
+# Starts Patroni, which starts PostgreSQL. Patroni reads every file in a folder, so this member's settings go into one
+# more file next to those from the ConfigMap.
 set -euo pipefail
 
 folder=/run/postgresql/patroni
 mkdir -p "$folder"
 ln -sf /etc/patroni/*.yml "$folder/"
-# Each answer of the application names the member that confirmed it: the server must know its own name.
+# The application's responses name the member that confirmed them, so the server must know its own name.
 cat >"$folder/zz-member.yml" <<EOF
 name: $POD_NAME
 restapi:
@@ -20,12 +20,12 @@ kubernetes:
   pod_ip: $POD_IP
 EOF
 
-# The folder outlives a container's restart; left-overs would name processes that are gone.
+# The folder survives a container restart, so remove stale PID files and sockets.
 rm -f /run/postgresql/*.pid /run/postgresql/.s.PGSQL*
-# A pod deleted by force has a successor on the same claim while its own processes are still ending. Neither sees the other's
-# process ids, so PostgreSQL's own guard against a second server is blind here; the lock lasts as long as Patroni.
+# After a forced deletion, the old pod may still be shutting down on the same volume. The pods cannot see each other's
+# PIDs, so PostgreSQL's own check for a second server does not work. This lock is held until Patroni exits.
 exec {lock}>/var/lib/postgresql/data/lock
 flock "$lock"
 
-echo $$ >/run/postgresql/patroni.pid # of this shell, which becomes Patroni
+echo $$ >/run/postgresql/patroni.pid # Patroni inherits this PID through exec
 exec python3 -m patroni "$folder"

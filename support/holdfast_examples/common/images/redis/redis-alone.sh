@@ -1,9 +1,9 @@
 #!/bin/bash
-# Starts one cache server without watchers; further settings (--appendonly yes) are arguments.
+# Starts a standalone Redis, without Sentinel. Pass further settings as arguments (--appendonly yes).
 set -euo pipefail
 folder=${REDIS_FOLDER:-/var/lib/redis}
-# A pod deleted by force has a successor on the same claim while its own server is still ending: one at a time.
+# After a forced deletion, the old pod may still be shutting down on the same volume. Wait for it.
 exec {lock}>"$folder/lock"
 flock "$lock"
-# The password goes in through a pipe: no list of processes shows it, and nothing is left on a disk.
+# Pass the password through a pipe, to keep it out of the process list and off the disk.
 exec redis-server - --dir "$folder" --maxmemory-policy noeviction "$@" < <(echo "requirepass $REDIS_PASSWORD")

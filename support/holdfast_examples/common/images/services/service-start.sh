@@ -1,5 +1,5 @@
 #!/bin/bash
-# Starts one of a system's programs: the first argument names its module, the others are its own.
+# Starts a service. The first argument is its Python module, and the others are passed on to it.
 set -euo pipefail
-echo $$ >"$TMPDIR/main.pid" # of this shell, which becomes the program
+echo $$ >"$TMPDIR/main.pid" # the service inherits this PID through exec
 exec python3 -m "$@"

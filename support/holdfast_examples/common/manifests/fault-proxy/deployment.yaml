@@ -12,7 +12,7 @@ spec:
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 5   # it has nothing to lose but the calls that are open
+      terminationGracePeriodSeconds: 5   # it has no state apart from the calls in flight
       securityContext: {runAsUser: 10001, runAsGroup: 10001, runAsNonRoot: true}
       volumes:
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
@@ -31,7 +31,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: run, mountPath: /run/fault-proxy}
-          startupProbe:   # it waits until the names of all its services are known
+          startupProbe:   # the proxy waits until the names of all its upstreams resolve
             httpGet: {path: /livez, port: pages}
             periodSeconds: 1
             failureThreshold: 90
@@ -46,5 +46,5 @@ spec:
             timeoutSeconds: 1
             failureThreshold: 2
           resources:
-            requests: {cpu: 40m, memory: 24Mi}   # every call passes here: on a busy machine it must not come last
+            requests: {cpu: 40m, memory: 24Mi}   # every call passes through it, so a busy node must not starve it
             limits: {memory: 96Mi}

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Makes the data folder $1, with the accounts and a team's table, unless it is there. It appears whole or not at all.
+# Atomically creates the data directory $1, with the accounts and a sample table, unless it already exists.
 set -euo pipefail
 data=$1
 [ ! -d "$data/mysql" ] || exit 0

@@ -1,10 +1,10 @@
-# What all members of a PostgreSQL under Patroni have in common: a patch for a StatefulSet whose only container is called
-# `postgres`. The system brings the ConfigMap postgres-config (Patroni's settings, in files *.yml), the Secret
-# postgres-secrets, a claim called pgdata, and a ServiceAccount that may write Patroni's records.
+# The shared settings of a Patroni member: a patch for a StatefulSet whose only container is named `postgres`. The
+# example provides the ConfigMap postgres-config (Patroni's settings, in *.yml files), the Secret postgres-secrets, a
+# volume claim named pgdata, and a ServiceAccount that may write Patroni's cluster state.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the object
 spec:
   template:
     spec:
@@ -44,7 +44,7 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 2
           livenessProbe:
-            # More than a minute: the answer to a frozen member is failover, not a restart.
+            # More than a minute, because a frozen member should cause a failover and not a restart.
             httpGet: {path: /liveness, port: patroni}
             periodSeconds: 10
             timeoutSeconds: 5

@@ -1,9 +1,10 @@
-# A single PostgreSQL as `postgres-alone` wants it: a patch for a StatefulSet whose only container is called `postgres`. The
-# system brings a claim called `data`, a volume called `sql` with what fills it, and the passwords that this asks for.
+# A standalone PostgreSQL for `postgres-alone`: a patch for a StatefulSet whose only container is named `postgres`. The
+# example provides a volume claim named `data`, a volume named `sql` with the initialization scripts, and the passwords
+# that these read.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the object
 spec:
   template:
     spec:
@@ -28,9 +29,9 @@ spec:
             - {name: run, mountPath: /run/postgresql}
             - {name: sql, mountPath: /etc/postgres, readOnly: true}
           lifecycle:
-            preStop:   # a signal alone would wait for the clients
+            preStop:   # on SIGTERM alone, the server would wait for its clients to disconnect
               exec: {command: [pg_ctl, stop, --mode=fast, --pgdata=/var/lib/postgresql/data/pgroot]}
-          startupProbe:   # an empty claim is filled first
+          startupProbe:   # allows time to initialize an empty volume
             exec: {command: [pg_isready, --host=127.0.0.1, --quiet]}
             periodSeconds: 1
             timeoutSeconds: 2

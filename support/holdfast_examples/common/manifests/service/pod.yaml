@@ -1,5 +1,5 @@
 apiVersion: apps/v1
-kind: Deployment                     # and StatefulSet: the target decides
+kind: Deployment                     # ignored: the patch's target also selects StatefulSets
 metadata:
   name: any
 spec:
@@ -7,7 +7,7 @@ spec:
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 15   # 3 until everybody knows, 5 for open requests, and reserve
+      terminationGracePeriodSeconds: 15   # 3 s to leave the endpoints, 5 s for open requests, and a margin
       securityContext: {runAsUser: 10001, runAsGroup: 10001, runAsNonRoot: true}
       volumes:
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 32Mi}}
@@ -37,4 +37,4 @@ spec:
             failureThreshold: 2
           resources:
             requests: {cpu: 10m, memory: 80Mi}
-            limits: {memory: 256Mi}    # none for the processor: what nobody else needs may be used
+            limits: {memory: 256Mi}    # no CPU limit, so that idle CPU can be used

@@ -23,7 +23,7 @@ spec:
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 5   # what it keeps is lost anyway
+      terminationGracePeriodSeconds: 5   # its traces are only in memory, so there is nothing to save
       securityContext: {runAsUser: 10001, runAsGroup: 10001, runAsNonRoot: true}
       containers:
         - name: trace-store
