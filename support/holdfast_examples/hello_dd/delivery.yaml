@@ -8,6 +8,6 @@ wait_for:
   - Deployment/pricing-service
   - Deployment/api-gateway
   - Deployment/gateway-worker
-switches:                          # of sabotages: words in the setting SABOTAGE, and who reads it at start
+switches:                          # where sabotages set SABOTAGE, and the workloads that read it at startup
   configmap: hello-dd-settings
   read_by: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]

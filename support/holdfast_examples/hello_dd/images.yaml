@@ -1,4 +1,4 @@
-# Images of the reference system. The store has two names for one content: the second is its "next release".
+# The example's images. The store's image has two tags: the second serves as its "next release".
 - common: [postgres, fault-proxy, jaeger]
 - names: [docker.io/holdfast/hello-dd:1, docker.io/holdfast/hello-dd:2]
   containerfile: ../common/images/programs/Containerfile

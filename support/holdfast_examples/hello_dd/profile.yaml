@@ -1,4 +1,4 @@
-# The store under test, described for the suite. A real deployment gets a copy of this file with its own values.
+# Describes the example store to holdfast. For a real deployment, copy this file and change the values.
 # What each key means: support/docs/profile-reference.md, and for `own` the README.md beside this file.
 promises: [hello-dd]
 cluster: {namespace: hello-dd}
@@ -18,5 +18,5 @@ web:
 fault_proxy: {routes: {stock service: 8001, price service: 8002}}
 traces: {url: "http://trace-store:16686"}
 own:
-  failure_token: hello-dd-failure-mode/TOKEN   # what staff need to simulate a failure
-  product_prefix: acc-                         # what the ids of the suite's own products begin with
+  failure_token: hello-dd-failure-mode/TOKEN   # the token that staff need to simulate a failure
+  product_prefix: acc-                         # the ID prefix of the products that holdfast creates

@@ -1,4 +1,4 @@
-# Secrets made at delivery and kept at redelivery: name -> key -> how the value is made.
+# Secrets that are generated on the first deployment and kept afterwards: name -> key -> how to generate the value.
 hello-dd-postgres:
   INVENTORY_PASSWORD: random
   PRICING_PASSWORD: random

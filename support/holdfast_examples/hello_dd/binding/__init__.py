@@ -1,1 +1,1 @@
-"""What only the online store promises: its pages, orders, reports and its health check."""
+"""Connects hello-dd's online store to the steps: its product pages, orders, reports and health check."""

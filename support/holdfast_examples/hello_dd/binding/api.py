@@ -1,4 +1,4 @@
-"""The store's interface: what customers, managers and its own staff ask, each as one call that is still to be made."""
+"""Builds the HTTP requests of the store's API. Nothing here sends them."""
 
 from __future__ import annotations
 
@@ -7,90 +7,91 @@ from typing import Any
 
 from holdfast import HttpRequest
 
-# The services behind the gateway, as profiles and as the store's own answers call them.
+# The services behind the gateway: name in the profile -> name in the store's responses.
 BEHIND = {"stock service": "inventory", "price service": "pricing"}
-CURRENCY = "USD"  # of every price that the suite sets
+CURRENCY = "USD"  # of every price that holdfast sets
 _ORDERS, _REPORTS = "/api/v1/orders", "/api/v1/reports"
 
 
 def page(product: str, headers: Mapping[str, str] | None = None) -> HttpRequest:
-    """A product's page."""
+    """Build the request for a product's page, which shows its stock and price."""
     return HttpRequest("GET", f"/api/v1/products/{product}", headers=headers or {})
 
 
 def check(products: Sequence[str]) -> HttpRequest:
-    """Several products at once."""
+    """Build the request for the stock and prices of several products."""
     return HttpRequest("POST", "/api/v1/products/bulk-check", {"productIds": list(products)})
 
 
 def order(product: str, quantity: int, customer: str, key: str = "") -> HttpRequest:
-    """So many pieces of one product; what has the same key is the same order, sent again."""
+    """Build an order for one product. The store treats orders with the same idempotency `key` as one."""
     return place({"items": [line(product, quantity)], "customerId": customer}, key)
 
 
 def line(product: str, quantity: Any = 1) -> dict[str, Any]:
-    """One product in an order."""
+    """Return one line item for the body of an order."""
     return {"productId": product, "quantity": quantity}
 
 
 def place(body: Any, key: str = "") -> HttpRequest:
-    """An order that is described in full."""
+    """Build an order with an arbitrary body, which may be invalid. `key` is the idempotency key."""
     return HttpRequest("POST", _ORDERS, body, {"Idempotency-Key": key})
 
 
 def look_up(order_id: str) -> HttpRequest:
-    """An order by its number."""
+    """Build the request that reads an order by its ID."""
     return HttpRequest("GET", f"{_ORDERS}/{order_id}")
 
 
 def report(start: str, end: str, kind: str = "inventory_summary") -> HttpRequest:
-    """A stock report with the orders from one day to another, such as 2026-03-02."""
+    """Build the request that starts a stock report on the orders between two dates, such as "2026-03-02"."""
     return HttpRequest("POST", f"{_REPORTS}/generate", {"reportType": kind, "startDate": start, "endDate": end})
 
 
-def report_status(job: str) -> HttpRequest:
-    """How far a report is."""
-    return HttpRequest("GET", f"{_REPORTS}/status/{job}")
+def report_status(job_id: str) -> HttpRequest:
+    """Build the request for the status and result of a report job."""
+    return HttpRequest("GET", f"{_REPORTS}/status/{job_id}")
 
 
 def health(mode: str = "", token: str = "") -> HttpRequest:
-    """The health of the services behind the gateway; staff may have a failure simulated."""
-    return HttpRequest("GET", f"/api/v1/health/cascade{f'?failure_mode={mode}' if mode else ''}", headers=_staff(token))
+    """Build the health check of the services behind the gateway. `mode` simulates a failure, and needs `token`."""
+    query = f"?failure_mode={mode}" if mode else ""
+    return HttpRequest("GET", f"/api/v1/health/cascade{query}", headers=_staff_headers(token))
 
 
 def simulate(token: str) -> HttpRequest:
-    """Of the stock service itself: a failure that is simulated."""
-    return HttpRequest("GET", "/health/simulate?mode=error", headers=_staff(token))
+    """Build the request that makes the stock service itself simulate a failure."""
+    return HttpRequest("GET", "/health/simulate?mode=error", headers=_staff_headers(token))
 
 
-def _staff(token: str) -> Mapping[str, str]:
+def _staff_headers(token: str) -> Mapping[str, str]:
     return {"X-Failure-Mode-Token": token}
 
 
-# Of the services behind the gateway.
+# Requests that go directly to the services behind the gateway.
 
 
 def stocked(product: str) -> HttpRequest:
-    """What the stock service has of a product."""
+    """Build the request that reads a product from the stock service."""
     return HttpRequest("GET", f"/api/v1/products/{product}")
 
 
 def priced(product: str) -> HttpRequest:
-    """What the price service has of a product."""
+    """Build the request that reads a product's price from the price service."""
     return HttpRequest("GET", f"/api/v1/prices/{product}")
 
 
 def add_product(product: str, pieces: int) -> HttpRequest:
-    """A new product for the stock service."""
+    """Build the request that creates a product in the stock service."""
     body = {"productId": product, "sku": product, "name": "Made by the acceptance tests", "stockLevel": pieces}
     return HttpRequest("POST", "/api/v1/products", body)
 
 
 def set_stock(product: str, pieces: int) -> HttpRequest:
-    """Another number of pieces in stock."""
+    """Build the request that sets a product's stock level."""
     return HttpRequest("PUT", f"/api/v1/products/{product}/stock", {"stockLevel": pieces})
 
 
 def set_price(product: str, price: str) -> HttpRequest:
-    """A product's price, also its first one."""
+    """Build the request that creates or changes a product's price."""
     return HttpRequest("PUT", f"/api/v1/prices/{product}", {"basePrice": price, "currency": CURRENCY})

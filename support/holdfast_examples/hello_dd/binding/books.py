@@ -1,4 +1,4 @@
-"""Do stock and orders agree? Pieces are set aside for confirmed orders and for nothing else, and totals are right."""
+"""Checks that stock and orders are consistent: only confirmed orders reserve stock, and their totals are correct."""
 
 from __future__ import annotations
 
@@ -8,8 +8,9 @@ from typing import Any
 from holdfast import ComplaintMatcher, without_complaints
 from holdfast_examples.common.binding.rows import Row
 
-# For each product: pieces that are set aside, by three accounts, and confirmed orders that do not agree in themselves.
-_BOOKS = """
+# For each product: the reserved quantity according to the product, its stock transactions and its confirmed orders,
+# and the number of confirmed orders with a wrong total or reservation.
+_AUDIT_QUERY = """
 SELECT p.product_id AS product, p.reserved_stock AS reserved,
        (SELECT coalesce(sum(CASE t.transaction_type WHEN 'RESERVE' THEN t.quantity ELSE -t.quantity END), 0)
         FROM inventory.stock_transactions t WHERE t.product_id = p.product_id)::int AS booked,
@@ -27,36 +28,45 @@ WHERE p.product_id = ANY(%s) GROUP BY p.product_id
 """
 
 
-def read(ask: Callable[[str, Sequence[Any]], list[Row]], products: Sequence[str]) -> Sequence[Row]:
-    """The books of these products, all of one moment."""
-    return ask(_BOOKS, [list(products)])
+def read(run_query: Callable[[str, Sequence[Any]], list[Row]], product_ids: Sequence[str]) -> Sequence[Row]:
+    """Return one row per product with its reserved and ordered quantities, all from one database snapshot."""
+    return run_query(_AUDIT_QUERY, [list(product_ids)])
 
 
 def add_up() -> ComplaintMatcher[Sequence[Row]]:
-    """Matches when exactly the pieces of confirmed orders are set aside, and each order has its total."""
+    """Match if the reserved stock equals the confirmed orders, and every order's total is correct."""
     return without_complaints(
-        "exactly the pieces of confirmed orders set aside, and totals of quantity times price", complaints
+        "reserved stock that equals the confirmed orders, and totals that equal quantity times price", complaints
     )
 
 
 def complaints(rows: Sequence[Row]) -> list[str]:
-    """What does not add up, product by product."""
-    return [text for row in rows for text in _of_product(row)]
+    """Describe every inconsistency between stock and orders in the rows that `read` returned."""
+    problems: list[str] = []
+    for row in rows:
+        problems.extend(_product_problems(row))
+    return problems
 
 
-def _of_product(row: Row) -> list[str]:
-    product, ordered, reserved, booked = row["product"], *(int(row[key]) for key in ("ordered", "reserved", "booked"))
-    found = []
+def _product_problems(row: Row) -> list[str]:
+    """Describe the inconsistencies between one product's stock, its stock transactions and its orders."""
+    product = row["product"]
+    ordered = int(row["ordered"])
+    reserved = int(row["reserved"])
+    booked = int(row["booked"])  # the sum of the stock transactions
+    problems: list[str] = []
     if int(row["not_reserved"]):
-        found.append(f"{row['not_reserved']} orders for {product} were confirmed, and nothing was reserved for them")
+        problems.append(f"{row['not_reserved']} orders for {product} were confirmed without a matching reservation")
     if int(row["wrong_totals"]):
-        found.append(f"{row['wrong_totals']} of {row['orders']} orders for {product} have a wrong total")
+        problems.append(f"{row['wrong_totals']} of {row['orders']} orders for {product} have a wrong total")
     if reserved > booked:
-        found.append(f"{reserved - booked} pieces of {product} were reserved again for the same order")
+        problems.append(f"{reserved - booked} pieces of {product} were reserved again for the same order")
     elif reserved < booked:
-        found.append(f"{booked - reserved} pieces of {product} are booked as reserved, and are not")
+        problems.append(f"{booked - reserved} pieces of {product} have a reservation but still count as available")
     if booked > ordered:
-        found.append(f"{booked - ordered} pieces of {product} never went back into stock after their order had failed")
+        problems.append(
+            f"{booked - ordered} pieces of {product} never went back into stock after their order had failed"
+        )
     elif booked < ordered:
-        found.append(f"{ordered - booked} pieces of {product} are sold and not reserved")
-    return found
+        problems.append(f"{ordered - booked} pieces of {product} are sold and not reserved")
+    return problems

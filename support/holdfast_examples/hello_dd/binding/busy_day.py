@@ -1,4 +1,4 @@
-"""What customers do on any day, well and not so well; figures and logs must tell of it."""
+"""Sends a mix of valid and invalid customer requests, which the store's metrics and logs must then reflect."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.orders import new_customer
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK, WORKER, Product, store_of
 
-_ALL = (GATEWAY, STOCK, PRICE)
-_REQUEST = ("request_id", "correlation_id", "method", "path", "status", "route", "duration_ms")
-# What is done again and again: how it is answered, and which services work on it.
-_DONE: Mapping[str, tuple[int, Sequence[str]]] = {
-    "a page": (200, _ALL),
-    "the page of an unknown product": (404, _ALL),
+_HTTP_SERVICES = (GATEWAY, STOCK, PRICE)
+_REQUEST_LOG_FIELDS = ("request_id", "correlation_id", "method", "path", "status", "route", "duration_ms")
+# For each kind of request: the expected status, and the services that handle it.
+_REQUEST_KINDS: Mapping[str, tuple[int, Sequence[str]]] = {
+    "a page": (200, _HTTP_SERVICES),
+    "the page of an unknown product": (404, _HTTP_SERVICES),
     "an order with a mistake": (422, [GATEWAY]),
-    "an order": (201, _ALL),
+    "an order": (201, _HTTP_SERVICES),
     "an order for too much": (400, [GATEWAY, STOCK]),
 }
 _EVENTS = {"an order": "order_confirmed", "an order for too much": "order_refused"}
-# What the lines of each service call it.
+# The value of the `service` field in each workload's log lines.
 _SERVICES = {GATEWAY: "api-gateway", STOCK: "inventory-service", PRICE: "pricing-service", WORKER: "gateway-worker"}
 FORMAT = LogFormat(
     own=tuple(_SERVICES),
@@ -34,61 +34,72 @@ FORMAT = LogFormat(
     titles={},
     fields=("ts", "level", "service", "pod", "version", "event", "msg"),
     levels=frozenset({"DEBUG", "INFO", "WARNING", "ERROR"}),
-    further_fields=lambda _, event: _REQUEST if event == "request" else (),
+    further_fields=lambda _, event: _REQUEST_LOG_FIELDS if event == "request" else (),
     other_lines={},
 )
 
 
 def live(world: World) -> tuple[CounterReadings, ExpectedLogs]:
-    """As often as there are pieces of the scenario's product, each of these things is done once.
+    """Send each kind of request once per piece of the scenario's product, while scraping the gateway's counters.
 
-    The gateway's counters are read all the while. Raises Broken when something is not answered as it has to be.
+    Return the scrapes, and what the logs must contain. Raises Broken if a response has an unexpected status.
     """
-    demand_open(world.installation.profile, "store_telemetry", "new_products")  # it sells the product out
-    times, customer, key = world.things.get(Product).pieces, new_customer(), secrets.token_hex(16)
-    latest: dict[str, HttpResponse] = {}
-    readings = read_while(world.installation, GATEWAY, _live(world, times, customer, key, latest))
-    requests = {
-        what: LoggedRequest(answer.request_id, _DONE[what][1], _events(what)) for what, answer in latest.items()
-    }
-    trace = HttpRequest.trace_id_for(latest["a page"].request_id)
+    demand_open(world.installation.profile, "store_telemetry", "new_products")  # the product gets sold out
+    rounds = world.things.get(Product).pieces
+    customer = new_customer()
+    key_prefix = secrets.token_hex(16)
+    last_responses: dict[str, HttpResponse] = {}
+    readings = read_while(
+        world.installation, GATEWAY, _send_rounds(world, rounds, customer, key_prefix, last_responses)
+    )
+    requests: dict[str, LoggedRequest] = {}
+    for kind, response in last_responses.items():
+        _, services = _REQUEST_KINDS[kind]
+        requests[kind] = LoggedRequest(response.request_id, services, _expected_events(kind))
+    trace_id = HttpRequest.trace_id_for(last_responses["a page"].request_id)
     return (
-        CounterReadings(served(times), readings),
-        ExpectedLogs(FORMAT, requests, trace, {key: "key"}, _SERVICES, people=[customer]),
+        CounterReadings(served(rounds), readings),
+        ExpectedLogs(FORMAT, requests, trace_id, {key_prefix: "key"}, _SERVICES, people=[customer]),
     )
 
 
-def _live(world: World, times: int, customer: str, key: str, latest: dict[str, HttpResponse]) -> Iterator[None]:
+def _send_rounds(
+    world: World, rounds: int, customer: str, key_prefix: str, last_responses: dict[str, HttpResponse]
+) -> Iterator[None]:
+    """Send one request of each kind per round, and yield after each round. Store the responses in `last_responses`."""
     website, product = store_of(world).website, world.things.get(Product)
-    for number in range(times):
-        calls: Mapping[str, HttpRequest] = {
+    for number in range(rounds):
+        requests: Mapping[str, HttpRequest] = {
             "a page": api.page(product.id),
             "the page of an unknown product": api.page(f"{product.id}-x"),
             "an order with a mistake": api.order(product.id, 0, customer),
-            "an order": api.order(product.id, 1, customer, f"{key}-{number}"),
-            "an order for too much": api.order(product.id, times + 1, customer),
+            "an order": api.order(product.id, 1, customer, f"{key_prefix}-{number}"),
+            "an order for too much": api.order(product.id, rounds + 1, customer),
         }
-        for what, call in calls.items():
-            latest[what] = website.ask(call)
-            expect(latest[what], answered(_DONE[what][0]), f"Something is wrong with {what}")
+        for kind, request in requests.items():
+            last_responses[kind] = website.ask(request)
+            expected_status, _ = _REQUEST_KINDS[kind]
+            expect(last_responses[kind], answered(expected_status), f"The store gave the wrong response to {kind}")
         yield
 
 
-def _events(what: str) -> Mapping[str, frozenset[str]]:
-    return {GATEWAY: frozenset({_EVENTS[what]})} if what in _EVENTS else {}
+def _expected_events(kind: str) -> Mapping[str, frozenset[str]]:
+    """Return the log events that this kind of request must cause, by workload."""
+    return {GATEWAY: frozenset({_EVENTS[kind]})} if kind in _EVENTS else {}
 
 
-def served(times: int) -> Sequence[ExpectedRise]:
-    """What the gateway's counters must say when each thing was done so often."""
-    answers = {f"answers to {what}": str(status) for what, (status, _) in _DONE.items()}
-    orders = {"confirmed orders": "CONFIRMED", "refused orders": "REJECTED"}
-    return [
-        ExpectedRise(what, times, counter, partial(_has, status))
-        for counter, kinds in {"http_requests_total": answers, "business_orders_created_total": orders}.items()
-        for what, status in kinds.items()
-    ]
+def served(rounds: int) -> Sequence[ExpectedRise]:
+    """Return how the gateway's counters must increase if each kind of request is sent `rounds` times."""
+    rises: list[ExpectedRise] = []
+    for kind, (status, _) in _REQUEST_KINDS.items():
+        selector = partial(_is_customer_series, str(status))
+        rises.append(ExpectedRise(f"responses to {kind}", rounds, "http_requests_total", selector))
+    for description, order_status in (("confirmed orders", "CONFIRMED"), ("rejected orders", "REJECTED")):
+        selector = partial(_is_customer_series, order_status)
+        rises.append(ExpectedRise(description, rounds, "business_orders_created_total", selector))
+    return rises
 
 
-def _has(status: str, labels: Mapping[str, str]) -> bool:
-    """Whoever looks at the health of the store is none of the customers."""
+def _is_customer_series(status: str, labels: Mapping[str, str]) -> bool:
+    """Return whether a metric's labels have this status and do not belong to a health check."""
     return labels.get("status") == status and "health" not in labels.get("route", "")

@@ -1,4 +1,4 @@
-"""The store's customers: they buy, look at goods and look up their orders while something breaks."""
+"""Background traffic during a fault: customers who buy, view products or look up their orders."""
 
 from __future__ import annotations
 
@@ -25,37 +25,38 @@ from holdfast_examples.hello_dd.binding.store import OnlineStore
 
 _SALES, _LOOKS, _LOOK_UPS = "sales", "looks", "look-ups"
 _TITLES = {_SALES: "orders", _LOOKS: "looks at goods", _LOOK_UPS: "looks at orders"}
-_ORDERED = 10  # orders that are looked up in turn
-_READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy machine
-# What surely was not carried out; any other answer than a receipt leaves it open.
-_REFUSED = (ResponsePattern(400, 499), ResponsePattern(500, 599, "error.details.orderStatus", "FAILED"))
+_ORDERS_TO_LOOK_UP = 10
+_READ_TIMEOUT_S = 15.0  # enough to read a few thousand rows on a busy node
+# Responses that prove that an order was not placed. After any other failure, its outcome is unknown.
+_REJECTED = (ResponsePattern(400, 499), ResponsePattern(500, 599, "error.details.orderStatus", "FAILED"))
 _IN_PROGRESS = ResponsePattern(409, 409, "error.code", "order_in_progress")
-_ORDERS = """
+_ORDERS_QUERY = """
 SELECT customer_id AS note, order_id AS id, total, product_id AS item, quantity
 FROM orders.orders JOIN orders.order_items USING (order_id) WHERE status = 'CONFIRMED' AND customer_id LIKE %s
 """
-_HURRY = 4  # multiple of their rate at most, before a fault and after it
+_MAX_RATE_FACTOR = 4  # how far the request rate may be raised around a fault
 
 
 @dataclass(slots=True)
 class Customers(Traffic):
-    """Traffic of people who order in the store; the name of each is the mark by which the order is known again."""
+    """Customer traffic on the store. Each order's customer ID is the marker that identifies it in the database."""
 
     system: OnlineStore | None = None
 
     def stored(self, host: str) -> Iterable[StoredRow]:
-        """The confirmed orders of this ledger as the database at this address has them. Raises SqlError."""
+        """Yield this traffic's confirmed orders from the database server at `host`. Raises SqlError."""
         assert self.system is not None
         demand_open(self.system.profile, "store_tables")
-        for row in self.system.sql.ask(host, _ORDERS, [f"lg:{self.ledger}:%"], within=_READ_S):
+        for row in self.system.sql.ask(host, _ORDERS_QUERY, [f"lg:{self.ledger}:%"], within=_READ_TIMEOUT_S):
             facts = {"id": str(row["id"]), "total": str(row["total"])}
-            if found := row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), facts):
-                yield found
+            order = row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), facts)
+            if order:
+                yield order
 
 
-def _buy(system: OnlineStore, rate: float) -> Customers:
-    """Each order is for one piece, of several kinds of goods in turn."""
-    goods, ledger = [product.id for product in system.in_plenty()], new_ledger(system)
+def _start_buying(system: OnlineStore, rate: float) -> Customers:
+    """Start traffic that places `rate` orders per second, each for one piece, rotating through several products."""
+    product_ids, ledger = [product.id for product in system.in_plenty()], new_ledger(system)
     order = api.order("{item}", 1, "{note}")
     probe = WriteProbe(
         _SALES,
@@ -65,55 +66,64 @@ def _buy(system: OnlineStore, rate: float) -> Customers:
         order.body,
         {"id": "orderId", "total": "total"},
         ledger,
-        {"item": goods},
+        {"item": product_ids},
         {"item": "{item}", "quantity": "1"},
-        rejected=_REFUSED,
+        rejected=_REJECTED,
         indeterminate=(_IN_PROGRESS,),
     )
-    return _come(system, probe, ledger)
+    return _start_probe(system, probe, ledger)
 
 
-def _look(system: OnlineStore, rate: float) -> Customers:
-    """A page without stock or price is no page."""
-    product = system.in_stock()  # nobody buys them
-    figures = {"inventory.availableStock": str(product.left), "pricing.basePrice": str(product.price)}
-    shown = {"productId": product.id, **figures}
-    return _come(system, _asking(system, _LOOKS, rate, [api.page(product.id).path], shown))
+def _start_viewing(system: OnlineStore, rate: float) -> Customers:
+    """Start traffic that opens a product's page. A page without the right stock or price counts as a failure."""
+    product = system.in_stock()  # nobody buys it, so its stock stays the same
+    expected_fields = {
+        "productId": product.id,
+        "inventory.availableStock": str(product.left),
+        "pricing.basePrice": str(product.price),
+    }
+    return _start_probe(system, _read_probe(system, _LOOKS, rate, [api.page(product.id).path], expected_fields))
 
 
-def _look_up(system: OnlineStore, rate: float) -> Customers:
-    """Each has ordered one piece before."""
+def _start_order_lookups(system: OnlineStore, rate: float) -> Customers:
+    """Place a few orders, then start traffic that reads them in turn."""
     demand_open(system.profile, "order_look_up")  # before anything is ordered
-    product = system.in_stock(_ORDERED)
-    orders = [api.order(product.id, 1, f"customer-{number}") for number in range(_ORDERED)]
+    product = system.in_stock(_ORDERS_TO_LOOK_UP)
+    orders = [api.order(product.id, 1, f"customer-{number}") for number in range(_ORDERS_TO_LOOK_UP)]
     receipts = system.website.send_all(orders, at_once=1)
     for receipt in receipts:
-        expect(receipt, answered(201), "An order was not confirmed before anything was broken")
+        expect(receipt, answered(201), "An order failed before any fault was injected")
     paths = [system.look_up(str(receipt.json_field("orderId"))).path for receipt in receipts]
-    return _come(system, _asking(system, _LOOK_UPS, rate, paths, {"status": "CONFIRMED"}))
+    return _start_probe(system, _read_probe(system, _LOOK_UPS, rate, paths, {"status": "CONFIRMED"}))
 
 
-def _asking(system: OnlineStore, name: str, rate: float, paths: Sequence[str], shown: Mapping[str, str]) -> HttpProbe:
+def _read_probe(
+    system: OnlineStore, name: str, rate: float, paths: Sequence[str], expected_fields: Mapping[str, str]
+) -> HttpProbe:
+    """Return a probe that requests these paths in turn, and expects these JSON fields in each response."""
     urls = [system.website.base + path for path in paths]
-    return HttpProbe(name, rate, urls, {"Host": system.website.host}, expect_fields=shown)
+    return HttpProbe(name, rate, urls, {"Host": system.website.host}, expect_fields=expected_fields)
 
 
-def _come(system: OnlineStore, probe: HttpProbe | WriteProbe, ledger: str = "") -> Customers:
+def _start_probe(system: OnlineStore, probe: HttpProbe | WriteProbe, ledger: str = "") -> Customers:
+    """Start a probe in the observer, and return it as the scenario's traffic."""
     run = system.observer.start(ProbePlan([probe], LONGEST_S))
-    spec = TrafficSpec(titles=_TITLES, writes_noun="sales", max_rate=_HURRY * probe.rate)
+    spec = TrafficSpec(titles=_TITLES, writes_noun="sales", max_rate=_MAX_RATE_FACTOR * probe.rate)
     return Customers(run, ledger, probe.name, specification=spec, system=system)
 
 
-# What customers do, and how often in a second: ten seconds of buying are enough for a verdict, and a minute of looking
-# shows a single one who is turned away.
+# Each activity's start function and requests per second. Ten seconds of buying are enough for a verdict, and a minute
+# of viewing reveals even a single failed request.
 DOING: Mapping[str, tuple[Callable[[OnlineStore, float], Customers], float]] = {
-    "buying": (_buy, 20.0),
-    "looking at goods": (_look, 50.0),
-    "looking up their orders": (_look_up, 50.0),
+    "buying": (_start_buying, 20.0),
+    "looking at goods": (_start_viewing, 50.0),
+    "looking up their orders": (_start_order_lookups, 50.0),
 }
 
 
-def come(system: OnlineStore, doing: str) -> Customers:
-    """Customers who do this all the time, whatever the store does."""
-    begin, rate = DOING[doing]
-    return begin(system, system.pace(rate))
+def come(system: OnlineStore, activity: str) -> Customers:
+    """Start continuous traffic for an activity, such as "buying". Its rate does not depend on the store's
+    responses.
+    """
+    start, rate = DOING[activity]
+    return start(system, system.pace(rate))

@@ -1,4 +1,4 @@
-"""The store's own health check: which services work, and failures that staff may simulate."""
+"""Checks the store's health endpoint, which reports on each service and lets staff simulate failures."""
 
 from __future__ import annotations
 
@@ -8,52 +8,68 @@ from dataclasses import dataclass
 from holdfast import ComplaintMatcher, HttpResponse, World, without_complaints
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.rejections import RequestBatch
+from holdfast_examples.common.binding.responses import describe_status
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, store_of
 
-# Whether somebody has the token of the staff, by the words of the features.
+# The word in a step -> whether the caller has the staff token.
 STAFF = {"with": True, "without": False}
 
 
 @dataclass(frozen=True, slots=True)
 class HealthCheck(RequestBatch):
-    """Looks at the health of everything behind the gateway."""
+    """Responses from the health check of the services behind the gateway."""
 
 
 def look_up(world: World) -> HealthCheck:
-    """As anybody may."""
+    """Request the store's health check, without a token."""
     return HealthCheck("The health check", [store_of(world).website.ask(api.health())])
 
 
 def simulate(world: World, *, staff: bool) -> HealthCheck:
-    """A failure of the stock service; whoever is not staff tries it at that service itself, too."""
+    """Ask the gateway to simulate a failure of the stock service.
+
+    Unless `staff` is set, use a wrong token, and send the request directly to the stock service too.
+    """
     system = store_of(world)
     demand_open(system.profile, "failure_token")
     token = system.secret(system.own.failure_token or "") if staff else "guessed"
-    answers = [system.website.ask(api.health("inventory", token))]
-    answers += [] if staff else [system.service(STOCK).ask(api.simulate(token))]
-    return HealthCheck("A simulated failure", answers)
+    responses = [system.website.ask(api.health("inventory", token))]
+    if not staff:
+        responses.append(system.service(STOCK).ask(api.simulate(token)))
+    return HealthCheck("A request to simulate a failure", responses)
 
 
 def names_as_broken(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:
-    """Matches when exactly these services are said not to work, and every other one to work."""
+    """Match a health check that reports these services as unhealthy, and all others as healthy."""
 
     def complaints(check: HealthCheck) -> list[str]:
-        return [text for answer in check.answers for text in _wrong(answer, services)]
+        problems: list[str] = []
+        for response in check.answers:
+            problems.extend(_health_problems(response, services))
+        return problems
 
-    but = f" but the {' and the '.join(services)}" if services else ""
-    return without_complaints(f"every service healthy{but}", complaints)
+    description = "every service healthy"
+    if services:
+        description += " except the " + " and the ".join(services)
+    return without_complaints(description, complaints)
 
 
-def _wrong(answer: HttpResponse, broken: Collection[str]) -> list[str]:
-    told = answer.json_field("services" if answer.status == 200 else "error.details.services")
-    status = [f"the health check was answered {answer.status or 'not at all'}: {answer.describe_error()}"]
-    if not isinstance(told, dict):
-        return status
-    states = {service: told.get(name, {}).get("status") for service, name in api.BEHIND.items()}
-    named = [
-        f"the {service} is called {state or 'nothing at all'}"
-        for service, state in states.items()
-        if not state or (state == "healthy") == (service in broken)
-    ]
-    return named if answer.status == (503 if broken else 200) else [*named, *status]
+def _health_problems(response: HttpResponse, unhealthy_services: Collection[str]) -> list[str]:
+    """Describe each service whose health the response reports wrongly, and a wrong HTTP status."""
+    reported = response.json_field("services" if response.status == 200 else "error.details.services")
+    status_problem = f"the health check {describe_status(response)}: {response.describe_error()}"
+    if not isinstance(reported, dict):
+        return [status_problem]
+    problems: list[str] = []
+    for service, api_name in api.BEHIND.items():
+        state = reported.get(api_name, {}).get("status")
+        should_be_healthy = service not in unhealthy_services
+        if not state:
+            problems.append(f"the health check reports no status for the {service}")
+        elif (state == "healthy") != should_be_healthy:
+            problems.append(f"the {service} is reported as {state}")
+    expected_status = 503 if unhealthy_services else 200
+    if response.status != expected_status:
+        problems.append(status_problem)
+    return problems

@@ -8,7 +8,7 @@ from holdfast_examples.hello_dd.binding.store import OnlineStore
 
 
 class HelloDD(OnlineStore):
-    """Adds the hooks whose modules themselves use `OnlineStore`, so that imports run one way."""
+    """`OnlineStore` with its traffic and load hooks. They are in a subclass to avoid an import cycle."""
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""

@@ -1,4 +1,4 @@
-"""The load of a crowd of customers.
+"""The plan for the store's load test.
 
 Uses holdfast's internal modules, because the plan of the load generator is not public.
 """

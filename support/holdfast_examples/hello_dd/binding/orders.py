@@ -1,4 +1,4 @@
-"""Orders: what customers were told, beside what is stored of them."""
+"""Places orders, and compares the responses with the stored orders and stock."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast_examples.common.binding import sales
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import answered, describe_status
 from holdfast_examples.common.binding.rows import Row, differences
 from holdfast_examples.common.binding.sales import ConcurrentSales, PricedSale, Remaining, Sale
 from holdfast_examples.hello_dd.binding import api, books
@@ -22,19 +22,22 @@ from holdfast_examples.hello_dd.binding.products import figure
 from holdfast_examples.hello_dd.binding.reasons import only_left
 from holdfast_examples.hello_dd.binding.store import STOCK, Product, store_of
 
-_SETTLED_S = 3.0  # seconds: the worker looks every 2 s for what is left of refused orders
-_ORDER, _LINE = ("status", "total", "currency"), ("productId", "quantity", "unitPrice", "lineTotal")
-# Confirmed orders for a product, in the words of the receipts.
-_CONFIRMED = """
+_SETTLE_S = 3.0  # the worker cleans up after rejected orders every 2 s
+_ORDER_FIELDS = ("status", "total", "currency")
+_LINE_FIELDS = ("productId", "quantity", "unitPrice", "lineTotal")
+# The columns are named like the fields of a receipt.
+_CONFIRMED_ORDERS_QUERY = """
 SELECT order_id AS "orderId", status, total, currency, product_id AS "productId", quantity, unit_price AS "unitPrice",
        quantity * unit_price AS "lineTotal"
 FROM orders.orders JOIN orders.order_items USING (order_id) WHERE product_id = %s AND status = 'CONFIRMED'
 """
-_STOCK = "SELECT stock_level, reserved_stock FROM inventory.products WHERE product_id = %s"
-_FIGURES = {"the stock": "stockLevel", "what is set aside": "reservedStock"}  # as the stock service tells them
-_TRACES = """
-SELECT p.stock_level AS "the stock", p.reserved_stock AS "what is set aside",
-       (SELECT count(*) FROM inventory.stock_transactions t WHERE t.product_id = p.product_id) AS "its bookings",
+_STOCK_QUERY = "SELECT stock_level, reserved_stock FROM inventory.products WHERE product_id = %s"
+_STOCK_FIELDS = {"the stock": "stockLevel", "the reserved stock": "reservedStock"}  # display name -> the API's field
+# The column names appear in failure messages.
+_SNAPSHOT_QUERY = """
+SELECT p.stock_level AS "the stock", p.reserved_stock AS "the reserved stock",
+       (SELECT count(*) FROM inventory.stock_transactions t WHERE t.product_id = p.product_id)
+           AS "the number of stock transactions",
        (SELECT count(*) FROM orders.order_items i WHERE i.product_id = p.product_id) AS "the number of orders"
 FROM inventory.products p WHERE p.product_id = %s
 """
@@ -42,185 +45,204 @@ FROM inventory.products p WHERE p.product_id = %s
 
 @dataclass(frozen=True, slots=True)
 class Orders(RequestBatch, Sale, PricedSale, ConcurrentSales):
-    """Orders that were placed at one time, each for as many pieces of the same product."""
+    """The responses to a batch of orders, each for the same quantity of the same product."""
 
     product: Product
     pieces: int
 
     @property
     def confirmed(self) -> Sequence[HttpResponse]:
-        """The receipts."""
-        return [answer for answer in self.answers if answer.status == 201]
+        """The responses that confirmed an order."""
+        return [response for response in self.answers if response.status == 201]
 
     @property
     def refused(self) -> Sequence[HttpResponse]:
-        """Every other answer."""
-        return [answer for answer in self.answers if answer.status != 201]
+        """The responses that did not confirm an order."""
+        return [response for response in self.answers if response.status != 201]
 
     @property
     def stock(self) -> int:
-        """See ConcurrentSales."""
+        """The number of pieces that were available before the orders."""
         return self.product.left
 
     @property
     def numbers(self) -> Sequence[str]:
-        """See ConcurrentSales."""
-        return [str(answer.json_field("orderId")) for answer in self.confirmed]
+        """The IDs of the confirmed orders."""
+        return [str(response.json_field("orderId")) for response in self.confirmed]
 
     @property
     def causes(self) -> Sequence[str]:
-        """See ConcurrentSales."""
-        return [answer.describe_error() for answer in self.refused]
+        """The error message of each order that was not confirmed."""
+        return [response.describe_error() for response in self.refused]
 
     def misled(self, world: World) -> Sequence[str]:
-        """See ConcurrentSales."""
-        found = [
-            f"a refusal was answered {one.status or 'not at all'}: {one.describe_error()}"
-            for one in self.refused
-            if not _tells_what_is_left(one, self.pieces)
-        ]
+        """Describe the rejections that did not state the remaining stock, and any mismatch with the stored orders."""
+        problems: list[str] = []
+        for response in self.refused:
+            if not _reports_insufficient_stock(response, self.pieces):
+                problems.append(
+                    f"an order {describe_status(response)} without the correct remaining stock: "
+                    f"{response.describe_error()}"
+                )
         if not store_of(world).own.store_tables:
-            return found
-        stored = {str(row["orderId"]) for row in _confirmed(world, self.product)}
-        return found if stored == set(self.numbers) else [*found, f"{len(stored)} orders are stored as confirmed"]
+            return problems
+        stored_ids = {str(row["orderId"]) for row in _read_confirmed_orders(world, self.product)}
+        if stored_ids != set(self.numbers):
+            problems.append(f"{len(stored_ids)} orders are stored as confirmed, which does not match the receipts")
+        return problems
 
     def wrong_sums(self, total: Decimal) -> Sequence[str]:
-        """See PricedSale."""
+        """Describe each failed order and wrong receipt field. Raises Unknown if `total` is not quantity times price."""
         if total != self.pieces * self.product.price:
-            raise Unknown(f"{self.pieces} pieces at {self.product.price} cannot cost {total}")
+            raise Unknown(f"{self.pieces} pieces at {self.product.price} cannot cost {total}: correct the step's total")
         line = {"quantity": self.pieces, "unitPrice": self.product.price, "lineTotal": total}
-        wanted = {"status": "CONFIRMED", "total": total, "currency": self.product.currency, **line}
-        found = [text for one in self.confirmed for text in differences(wanted, _flat(one.body), list(wanted))]
-        return [*self.causes, *found]
+        expected = {"status": "CONFIRMED", "total": total, "currency": self.product.currency, **line}
+        problems: list[str] = []
+        for response in self.confirmed:
+            problems.extend(differences(expected, _flatten_receipt(response.body), list(expected)))
+        return [*self.causes, *problems]
 
     def beside_stored(self, world: World) -> Comparison:
-        """See Confirmed: in the database, and as the store shows it to whoever has the number."""
-        rows, website = {str(row["orderId"]): row for row in _confirmed(world, self.product)}, store_of(world).website
-        for answer in self.answers:
-            expect(answer, answered(201), "The order was not confirmed")
-        found = []
-        for number, answer in zip(self.numbers, self.confirmed, strict=True):
-            receipt, shown = _flat(answer.body), website.ask(store_of(world).look_up(number))
-            expect(shown, answered(200), "A confirmed order is not found by its number")
-            for where, other in {"stored": rows.get(number, {}), "shown": _flat(shown.body)}.items():
-                found += [f"{where}: {text}" for text in differences(receipt, other, [*_ORDER, *_LINE])]
-        return Comparison("the order", found)
+        """Compare each receipt with the order in the database, and with the order that the API returns for its ID."""
+        rows = {str(row["orderId"]): row for row in _read_confirmed_orders(world, self.product)}
+        system = store_of(world)
+        for response in self.answers:
+            expect(response, answered(201), "The order was not confirmed")
+        problems: list[str] = []
+        for order_id, response in zip(self.numbers, self.confirmed, strict=True):
+            receipt = _flatten_receipt(response.body)
+            lookup = system.website.ask(system.look_up(order_id))
+            expect(lookup, answered(200), "A confirmed order cannot be found by its ID")
+            for source, order in (("stored", rows.get(order_id, {})), ("shown", _flatten_receipt(lookup.body))):
+                for difference in differences(receipt, order, [*_ORDER_FIELDS, *_LINE_FIELDS]):
+                    problems.append(f"{source}: {difference}")
+        return Comparison("the order", problems)
 
 
-def _flat(receipt: Mapping[str, Any]) -> Mapping[str, Any]:
-    """An order of one line as one row."""
-    return {**receipt, **next(iter(receipt.get("items") or []), {})}
+def _flatten_receipt(receipt: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Merge a receipt's fields with those of its first line item."""
+    first_item: Row = next(iter(receipt.get("items") or []), {})
+    return {**receipt, **first_item}
 
 
-def _tells_what_is_left(answer: HttpResponse, pieces: int) -> bool:
-    left = answer.json_field("error.details.available")
-    asked = answer.json_field("error.details.requested")
-    return only_left(left).matches(answer) and isinstance(left, int) and left < pieces == asked
+def _reports_insufficient_stock(response: HttpResponse, pieces: int) -> bool:
+    """Return whether a response rejects an order for `pieces`, and states that quantity and the smaller stock."""
+    available = response.json_field("error.details.available")
+    requested = response.json_field("error.details.requested")
+    if not only_left(available).matches(response):
+        return False
+    return isinstance(available, int) and available < pieces and requested == pieces
 
 
-def _confirmed(world: World, product: Product) -> list[Row]:
-    return store_of(world).stored(_CONFIRMED, [product.id])
+def _read_confirmed_orders(world: World, product: Product) -> list[Row]:
+    return store_of(world).stored(_CONFIRMED_ORDERS_QUERY, [product.id])
 
 
 def new_customer() -> str:
-    """A customer whom nobody else has the name of, so that it is found wherever it stands."""
+    """Return a unique customer ID, which can be searched for in logs and tables."""
     return f"customer-{secrets.token_hex(8)}"
 
 
-def buy(world: World, pieces: int, number: int = 1, at_once: int = 1) -> Orders:
-    """So many customers buy as many pieces each of the scenario's product, so many of them at the same time."""
+def buy(world: World, pieces: int, count: int = 1, at_once: int = 1) -> Orders:
+    """Place `count` orders for `pieces` of the scenario's product, `at_once` of them concurrently."""
     product = world.things.get(Product)
-    calls = [api.order(product.id, pieces, new_customer()) for _ in range(number)]
-    return _place(world, product, pieces, calls, at_once)
+    requests = [api.order(product.id, pieces, new_customer()) for _ in range(count)]
+    return _send_orders(world, product, pieces, requests, at_once)
 
 
-def buy_too_much(world: World, number: int = 1, at_once: int = 1) -> Orders:
-    """So many customers order one piece more than is left of the scenario's product."""
-    return buy(world, world.things.get(Product).left + 1, number, at_once)
+def buy_too_much(world: World, count: int = 1, at_once: int = 1) -> Orders:
+    """Place `count` orders, each for one piece more of the scenario's product than is available."""
+    return buy(world, world.things.get(Product).left + 1, count, at_once)
 
 
 def buy_twice(world: World, pieces: int, at_once: int) -> Orders:
-    """One customer sends the same order twice."""
+    """Send the same order twice with one idempotency key: concurrently if `at_once` is 2, and otherwise in turn."""
     demand_open(world.installation.profile, "order_keys")
     product = world.things.get(Product)
     order = api.order(product.id, pieces, new_customer(), key=secrets.token_hex(8))
-    return _place(world, product, pieces, [order] * 2, at_once)
+    return _send_orders(world, product, pieces, [order] * 2, at_once)
 
 
-def _place(world: World, product: Product, pieces: int, calls: Sequence[HttpRequest], at_once: int) -> Orders:
-    return Orders("An order", store_of(world).website.send_all(calls, at_once), product, pieces)
+def _send_orders(world: World, product: Product, pieces: int, requests: Sequence[HttpRequest], at_once: int) -> Orders:
+    """Send the order requests, `at_once` at a time, and return their responses."""
+    return Orders("An order", store_of(world).website.send_all(requests, at_once), product, pieces)
 
 
 def have_one_receipt() -> ComplaintMatcher[Orders]:
-    """Matches an order that was sent several times and confirmed each time with the same receipt."""
+    """Match an order that was sent several times and confirmed each time with the same receipt."""
 
     def complaints(orders: Orders) -> list[str]:
         if orders.refused:
             return list(orders.causes)
-        receipts = {answer.text for answer in orders.confirmed}
+        receipts = {response.text for response in orders.confirmed}
         return [f"one order that was sent again became {len(receipts)} orders"] if len(receipts) != 1 else []
 
     return without_complaints("the same receipt each time", complaints)
 
 
 def pieces_left(world: World) -> Remaining:
-    """Of the scenario's product. Raises Unknown when the stock service does not tell."""
+    """Read the stock of the scenario's product from the API and the database. Raises Unknown if the API fails."""
     system, product = store_of(world), world.things.get(Product)
-    shown = system.service(STOCK).ask(api.stocked(product.id))
-    if shown.status != 200:
-        raise Unknown(f"the stock service does not tell what is left: {shown.describe_error()}")
-    available = int(figure(STOCK, product.id, shown, "availableStock"))
+    response = system.service(STOCK).ask(api.stocked(product.id))
+    if response.status != 200:
+        raise Unknown(f"the stock level could not be read from the stock service: {response.describe_error()}")
+    available = int(figure(STOCK, product.id, response, "availableStock"))
     if not system.own.store_tables:
-        level, reserved = (int(figure(STOCK, product.id, shown, name)) for name in _FIGURES.values())
+        level, reserved = (int(figure(STOCK, product.id, response, name)) for name in _STOCK_FIELDS.values())
         return Remaining(product.left, available, level - reserved)
-    (row,) = system.stored(_STOCK, [product.id])
-    wrong = books.complaints(books.read(system.stored, [product.id]))
-    return Remaining(product.left, available, row["stock_level"] - row["reserved_stock"], wrong)
+    (row,) = system.stored(_STOCK_QUERY, [product.id])
+    inconsistencies = books.complaints(books.read(system.stored, [product.id]))
+    return Remaining(product.left, available, row["stock_level"] - row["reserved_stock"], inconsistencies)
 
 
 def demand_sold(world: World, pieces: int) -> None:
-    """Raises Broken unless exactly so many pieces fewer are left than when the scenario took its product."""
-    left = pieces_left(world)
-    expect(left, sales.leaves(left.before - pieces), f"There should be {left.before - pieces} left")
+    """Raise Broken unless the available stock of the scenario's product has dropped by exactly `pieces`."""
+    stock = pieces_left(world)
+    expected = stock.before - pieces
+    expect(stock, sales.leaves(expected), f"There should be {expected} left in stock")
 
 
-def _traces(world: World) -> Row:
-    """Everything about the scenario's product that an order can change, as far as it can be seen."""
-    system, product = store_of(world), world.things.get(Product).id
+def _snapshot_product(world: World) -> Row:
+    """Return every readable value of the scenario's product that an order could change, by display name."""
+    system, product_id = store_of(world), world.things.get(Product).id
     if system.own.store_tables:
-        return system.stored(_TRACES, [product])[0]
-    told = system.service(STOCK).ask(api.stocked(product))
-    return {what: figure(STOCK, product, told, name) for what, name in _FIGURES.items()}
+        return system.stored(_SNAPSHOT_QUERY, [product_id])[0]
+    response = system.service(STOCK).ask(api.stocked(product_id))
+    return {label: figure(STOCK, product_id, response, name) for label, name in _STOCK_FIELDS.items()}
 
 
-# By the words of the feature: what makes a good order one with this mistake.
+# A mistake's name in the feature -> a function that introduces it into a valid order.
 _MISTAKES: Mapping[str, Callable[[Any], Any]] = {
-    "no goods at all": lambda good: {**good, "items": []},
-    "no customer": lambda good: {"items": good["items"]},
-    "a quantity of zero": lambda good: _with_quantity(good, 0),
-    "a quantity below zero": lambda good: _with_quantity(good, -1),
-    "a quantity in words": lambda good: _with_quantity(good, "two"),
-    "the same goods on two lines": lambda good: {**good, "items": good["items"] * 2},
-    "unknown goods": lambda good: {**good, "items": [api.line(f"{good['items'][0]['productId']}-x")]},
+    "no goods at all": lambda valid_order: {**valid_order, "items": []},
+    "no customer": lambda valid_order: {"items": valid_order["items"]},
+    "a quantity of zero": lambda valid_order: _with_quantity(valid_order, 0),
+    "a quantity below zero": lambda valid_order: _with_quantity(valid_order, -1),
+    "a quantity in words": lambda valid_order: _with_quantity(valid_order, "two"),
+    "the same goods on two lines": lambda valid_order: {**valid_order, "items": valid_order["items"] * 2},
+    "unknown goods": lambda valid_order: {
+        **valid_order,
+        "items": [api.line(f"{valid_order['items'][0]['productId']}-x")],
+    },
     "no order at all": lambda _: None,
 }
 
 
-def _with_quantity(good: Any, quantity: object) -> Any:
-    return {**good, "items": [{**good["items"][0], "quantity": quantity}]}
+def _with_quantity(valid_order: Any, quantity: object) -> Any:
+    """Return a copy of a one-item order with another quantity."""
+    return {**valid_order, "items": [{**valid_order["items"][0], "quantity": quantity}]}
 
 
 def enter_mistakes(world: World, table: Any) -> InvalidRequests:
-    """A customer places an order with each mistake of the table."""
+    """Place one invalid order for each mistake in the step's table, and return the responses."""
     system, product = store_of(world), world.things.get(Product)
-    good = {"items": [api.line(product.id)], "customerId": new_customer()}
-    before = _traces(world)
-    names = mistakes_of(table, _MISTAKES)
-    tried = [
-        InvalidRequest(f"an order with {name}", system.website.ask(api.place(_MISTAKES[name](good)))) for name in names
-    ]
+    valid_order = {"items": [api.line(product.id)], "customerId": new_customer()}
+    before = _snapshot_product(world)
+    tried: list[InvalidRequest] = []
+    for mistake in mistakes_of(table, _MISTAKES):
+        body = _MISTAKES[mistake](valid_order)
+        tried.append(InvalidRequest(f"an order with {mistake}", system.website.ask(api.place(body))))
 
     def changes() -> Sequence[str]:
-        return differences(before, _traces(world), list(before))
+        return differences(before, _snapshot_product(world), list(before))
 
-    return InvalidRequests("An order with a mistake", tried, changes, _SETTLED_S)
+    return InvalidRequests("An order with a mistake", tried, changes, _SETTLE_S)

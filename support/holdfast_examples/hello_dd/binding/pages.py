@@ -1,4 +1,4 @@
-"""Product pages: what customers see of stock and price, beside what is true."""
+"""Opens product pages, and compares the stock and prices that they show with the stored values."""
 
 from __future__ import annotations
 
@@ -10,79 +10,89 @@ from typing import Any
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, without_complaints
 from holdfast_examples.common.binding.rejections import RequestBatch
+from holdfast_examples.common.binding.responses import describe_status
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, OnlineStore, Product, store_of
 
-# What a page shows: the part of the answer that holds it.
+# A section of the page, as the features name it -> its key in the response.
 PARTS = {"stock": "inventory", "price": "pricing"}
-_FIGURES = {"stockLevel", "reservedStock", "availableStock", "inStock", "basePrice"}
-_LIST = 100  # products in one list at most
-_AT_ONCE = 4
-_STORED = """
+_VALUE_FIELDS = {"stockLevel", "reservedStock", "availableStock", "inStock", "basePrice"}
+_MAX_BULK_SIZE = 100
+_CONCURRENCY = 4
+_PRODUCTS_QUERY = """
 SELECT product_id, stock_level, reserved_stock, base_price
 FROM inventory.products JOIN pricing.prices USING (product_id) WHERE product_id = ANY(%s)
 """
-# What is opened, by the words of the features: whether there is such a product.
+# The words in a step -> whether the product exists.
 OPENED = {"the product": True, "an unknown product": False}
-# Numbers that a request cannot keep, as its sender writes them; an empty one is not sent at all.
+# Invalid request IDs, which the store must replace. An empty one is not sent at all.
 NUMBERS = {
     "no number": "",
-    "a number that is far too long": "a" * 2000,  # 128 characters are taken
+    "a number that is far too long": "a" * 2000,  # the limit is 128 characters
     "a number that forges a log line": '1", "level": "ERROR", "msg": "forged',
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Pages(RequestBatch):
-    """Pages that customers opened; each shows the same products, and names the same unknown ones."""
+    """The responses to identical page requests, with the products and the unknown IDs that were requested."""
 
     products: Sequence[Product]
     unknown: Sequence[str] = ()
 
 
-def open_page(world: World, number: int = 1, at_once: int = 1, *, known: bool) -> Pages:
-    """So many customers open the page of the scenario's product, or of one that does not exist."""
+def open_page(world: World, count: int = 1, at_once: int = 1, *, known: bool) -> Pages:
+    """Request a product page `count` times: that of the scenario's product if `known`, or else a nonexistent one."""
     products = [world.things.get(Product)] if known else []
-    wanted = products[0].id if known else _unknown(store_of(world))
-    answers = store_of(world).website.send_all([api.page(wanted)] * number, at_once)
-    return Pages("The page of a product", answers, products)
+    product_id = products[0].id if known else _unknown_product_id(store_of(world))
+    responses = store_of(world).website.send_all([api.page(product_id)] * count, at_once)
+    return Pages("The page of a product", responses, products)
 
 
-def open_everywhere(world: World, part: str, number: int) -> Pages:
-    """So many customers after each other at each instance of the gateway. Raises Unknown when none is ready."""
+def open_everywhere(world: World, workload: str, count: int) -> Pages:
+    """Request the product's page `count` times in turn from each ready pod. Raises Unknown if none is ready."""
     system, product = store_of(world), world.things.get(Product)
-    ways = [system.instance(pod, part) for pod in system.parts.ready_pods(part)]
-    if not ways:
-        raise Unknown(f"no instance of the {part} is ready")
-    calls = [api.page(product.id)] * number
-    return Pages("The page of a product", [one for way in ways for one in way.send_all(calls, 1)], [product])
+    clients = [system.instance(pod, workload) for pod in system.parts.ready_pods(workload)]
+    if not clients:
+        raise Unknown(f"no pod of the {workload} is ready")
+    requests = [api.page(product.id)] * count
+    responses: list[HttpResponse] = []
+    for client in clients:
+        responses.extend(client.send_all(requests, 1))
+    return Pages("The page of a product", responses, [product])
 
 
-def open_numbered(world: World, number: str) -> Pages:
-    """One customer whose request brings a number that nobody can use."""
-    product, headers = world.things.get(Product), {"X-Request-ID": number, "X-Correlation-ID": number}
+def open_numbered(world: World, request_id: str) -> Pages:
+    """Request the product's page with this value as its request ID and correlation ID."""
+    product = world.things.get(Product)
+    headers = {"X-Request-ID": request_id, "X-Correlation-ID": request_id}
     return Pages("The page of a product", [store_of(world).website.ask(api.page(product.id, headers))], [product])
 
 
-def check_products(world: World, number: int, *, with_unknown: bool = False) -> Pages:
-    """One customer asks for so many products at once, and maybe for an unknown one among them."""
+def check_products(world: World, count: int, *, with_unknown: bool = False) -> Pages:
+    """Send one bulk request for `count` products. `with_unknown` adds a nonexistent product in the middle."""
     system = store_of(world)
-    known = min(number, _LIST) if system.own.new_products or number <= _LIST else 1  # too many, whatever they are
-    products, unknown = system.shelf(known), [_unknown(system)] if with_unknown else []
-    ids = [product.id for product in products] + [_unknown(system) for _ in range(number - known)]
+    existing_count = min(count, _MAX_BULK_SIZE)
+    if not system.own.new_products and count > _MAX_BULK_SIZE:
+        existing_count = 1  # the list is rejected for its length, whether or not its products exist
+    products = system.shelf(existing_count)
+    unknown_ids = [_unknown_product_id(system)] if with_unknown else []
+    ids = [product.id for product in products]
+    ids += [_unknown_product_id(system) for _ in range(count - existing_count)]
     middle = len(ids) // 2
-    call = api.check([*ids[:middle], *unknown, *ids[middle:]])
-    return Pages("The list of products", [system.website.ask(call)], products, unknown)
+    request = api.check([*ids[:middle], *unknown_ids, *ids[middle:]])
+    return Pages("The list of products", [system.website.ask(request)], products, unknown_ids)
 
 
-def _unknown(system: OnlineStore) -> str:
+def _unknown_product_id(system: OnlineStore) -> str:
+    """Return a random ID that no product has."""
     return f"{system.own.product_prefix}unknown-{secrets.token_hex(4)}"
 
 
 @dataclass(frozen=True, slots=True)
 class Shown:
-    """Pages beside what is stored of their products."""
+    """Page responses, together with the stored row of each product by its ID."""
 
     pages: Pages
     stored: Mapping[str, Mapping[str, Any]]
@@ -92,74 +102,92 @@ class Shown:
 
 
 def beside_stored(world: World) -> Shown:
-    """The latest pages, and what the database has now; without its tables, what the stock service has."""
+    """Pair the latest pages with their products' current data, from the database or else from the stock service."""
     system, pages = store_of(world), world.things.latest(Pages)
     ids = [product.id for product in pages.products]
     if system.own.store_tables:
-        return Shown(pages, {str(row["product_id"]): row for row in system.stored(_STORED, [ids])})
-    told = system.service(STOCK).send_all([api.stocked(one) for one in ids], _AT_ONCE) if ids else []
-    return Shown(pages, {one.id: _as_told(one, answer) for one, answer in zip(pages.products, told, strict=True)})
+        return Shown(pages, {str(row["product_id"]): row for row in system.stored(_PRODUCTS_QUERY, [ids])})
+    requests = [api.stocked(product_id) for product_id in ids]
+    responses = system.service(STOCK).send_all(requests, _CONCURRENCY) if requests else []
+    rows: dict[str, Mapping[str, Any]] = {}
+    for product, response in zip(pages.products, responses, strict=True):
+        rows[product.id] = _row_from_response(product, response)
+    return Shown(pages, rows)
 
 
-def _as_told(product: Product, stock: HttpResponse) -> Mapping[str, Any]:
-    """While the stock service is stopped, the product is as the scenario took it."""
-    now = {"stock_level": stock.json_field("stockLevel"), "reserved_stock": stock.json_field("reservedStock")}
-    return {**_as_stored(product), **(now if stock.status == 200 else {"reserved_stock": product.reserved})}
+def _row_from_response(product: Product, response: HttpResponse) -> Mapping[str, Any]:
+    """Convert the stock service's response to a database row. If the service is down, assume the initial stock."""
+    if response.status != 200:
+        return {**_expected_row(product), "reserved_stock": product.reserved}
+    return {
+        **_expected_row(product),
+        "stock_level": response.json_field("stockLevel"),
+        "reserved_stock": response.json_field("reservedStock"),
+    }
 
 
-def show(parts: Collection[str]) -> ComplaintMatcher[Shown]:
-    """Matches pages with the right figures of these parts, stock or price, that call every other part missing."""
+def show(sections: Collection[str]) -> ComplaintMatcher[Shown]:
+    """Match pages that show correct values in these sections ("stock", "price"), and mark any other unavailable."""
 
     def complaints(shown: Shown) -> list[str]:
-        pages = shown.pages
-        found = [text for answer in pages.answers for text in _page(shown, answer, parts)]
-        known = pages.answers and pages.products
-        return list(dict.fromkeys(found)) if known else ["nobody has opened the page of a known product"]
+        problems: list[str] = []
+        for response in shown.pages.answers:
+            problems.extend(_page_problems(shown, response, sections))
+        if not shown.pages.answers or not shown.pages.products:
+            return ["no step has opened the page of an existing product"]
+        return list(dict.fromkeys(problems))
 
-    return without_complaints(f"the right {' and '.join(parts)} on every page, and nothing invented", complaints)
+    return without_complaints(f"the right {' and '.join(sections)} on every page, and no made-up values", complaints)
 
 
-def _page(shown: Shown, answer: HttpResponse, parts: Collection[str]) -> Iterator[str]:
-    if answer.status != 200 or not isinstance(answer.body, dict):
-        yield f"a page was answered {answer.status or 'not at all'}: {answer.describe_error()}"
+def _page_problems(shown: Shown, response: HttpResponse, sections: Collection[str]) -> Iterator[str]:
+    """Yield what is wrong with one response, which is either a product's page or a bulk result."""
+    if response.status != 200 or not isinstance(response.body, dict):
+        yield f"a page request {describe_status(response)}: {response.describe_error()}"
         return
-    entries = answer.body.get("results", [answer.body])
+    entries = response.body.get("results", [response.body])
     by_id = {str(entry.get("productId")): entry for entry in entries}
-    if len(entries) != len(shown.pages.products) + len(shown.pages.unknown):
-        yield f"{len(entries)} results for {len(shown.pages.products) + len(shown.pages.unknown)} products"
+    requested_count = len(shown.pages.products) + len(shown.pages.unknown)
+    if len(entries) != requested_count:
+        yield f"the response has {len(entries)} results for {requested_count} products"
     for product in shown.pages.products:
-        yield from _entry(by_id.get(product.id), product, shown.stored.get(product.id, {}), parts)
-    for unknown in shown.pages.unknown:
-        if by_id.get(unknown, {}).get("status") != "not_found":
-            yield f"the unknown {unknown} is shown as {by_id.get(unknown)}"
+        yield from _product_problems(by_id.get(product.id), product, shown.stored.get(product.id, {}), sections)
+    for unknown_id in shown.pages.unknown:
+        if by_id.get(unknown_id, {}).get("status") != "not_found":
+            yield f"the unknown product {unknown_id} is shown as {by_id.get(unknown_id)} instead of not_found"
 
 
-def _entry(
-    entry: Mapping[str, Any] | None, product: Product, stored: Mapping[str, Any], parts: Collection[str]
+def _product_problems(
+    entry: Mapping[str, Any] | None, product: Product, stored: Mapping[str, Any], sections: Collection[str]
 ) -> Iterator[str]:
+    """Yield what is wrong with one product's entry in a response. Only `sections` may show values."""
     if entry is None:
         yield f"there is no result for {product.id}"
         return
     reserved = int(stored.get("reserved_stock", 0))
     left = product.pieces - reserved
-    right: Mapping[str, Mapping[str, object]] = {
+    correct_values: Mapping[str, Mapping[str, object]] = {
         "stock": {"stockLevel": product.pieces, "reservedStock": reserved, "availableStock": left, "inStock": left > 0},
         "price": {"basePrice": product.price, "currency": product.currency},
     }
-    yield from (f"stored: {text}" for text in differences(_as_stored(product), stored, ["stock_level", "base_price"]))
+    yield from (
+        f"stored: {difference}"
+        for difference in differences(_expected_row(product), stored, ["stock_level", "base_price"])
+    )
     for name, key in PARTS.items():
-        part = entry.get(key) or {}
-        if name in parts and not part:
+        section = entry.get(key) or {}
+        if name in sections and not section:
             yield f"the page has no {name}"
-        elif name in parts:
-            wanted = {"status": "ok", "productId": product.id, **right[name]}
-            yield from (f"{name}: {text}" for text in differences(wanted, part, list(wanted)))
-        elif invented := _FIGURES & part.keys():
-            told = ", ".join(f"{figure} {part[figure]}" for figure in sorted(invented))
-            yield f"the page shows a figure that no service gave: {told}"
-        elif part.get("status") != "unavailable" or not part.get("error", {}).get("code"):
+        elif name in sections:
+            expected = {"status": "ok", "productId": product.id, **correct_values[name]}
+            yield from (f"{name}: {difference}" for difference in differences(expected, section, list(expected)))
+        elif invented := _VALUE_FIELDS & section.keys():
+            values = ", ".join(f"{field} {section[field]}" for field in sorted(invented))
+            yield f"the page shows values that no service returned: {values}"
+        elif section.get("status") != "unavailable" or not section.get("error", {}).get("code"):
             yield f"the page does not say that the {name} is missing"
 
 
-def _as_stored(product: Product) -> Mapping[str, int | Decimal]:
+def _expected_row(product: Product) -> Mapping[str, int | Decimal]:
+    """Return the stock level and price that the database should hold for a product."""
     return {"stock_level": product.pieces, "base_price": product.price}

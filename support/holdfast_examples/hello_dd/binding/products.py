@@ -1,4 +1,4 @@
-"""Products, and those that a store has already: all scenarios share them, and their stock is never filled up."""
+"""Products, and the choice among a store's existing ones, which all scenarios share and nobody restocks."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from holdfast import Explanation, HttpRequest, HttpResponse, Installation, Skipp
 from holdfast_examples.hello_dd.binding import api
 
 STOCK, PRICE = api.BEHIND
-PLENTY = 20_000  # pieces for customers who keep buying: more than 20 a second for as long as any traffic lasts
-_AT_ONCE = 4
+PLENTY = 20_000  # enough stock for more than 20 orders a second, for as long as any traffic lasts
+_CONCURRENCY = 4
 
 
 @dataclass(frozen=True, slots=True)
 class Product:
-    """A product as it was when the scenario took it."""
+    """A product's stock and price at the time when the scenario created or chose it."""
 
     id: str
     pieces: int
@@ -32,70 +32,86 @@ class Product:
 
     @property
     def left(self) -> int:
-        """Pieces that could be ordered."""
+        """The number of pieces that are available to order."""
         return self.pieces - self.reserved
 
 
 class FixedProducts:
-    """The products of `own.products`. A scenario that uses them has them to itself until it ends."""
+    """The existing products that the profile lists in `own.products`. One scenario at a time may use them."""
 
     def __init__(self, system: Installation, ids: Sequence[str]) -> None:
         self._system, self._ids = system, list(dict.fromkeys(ids))
-        self._taken: set[str] = set()
+        self._claimed_ids: set[str] = set()
 
     def one(self, pieces: int) -> Product:
-        """The first with so many pieces left, sparing those that have plenty. Raises Skipped when there is none."""
-        product = min(self._with(pieces), key=lambda one: one.left >= PLENTY)
-        self._taken.add(product.id)
+        """Claim the first product with at least `pieces` available. Raises Skipped if there is none.
+
+        Products with enough stock for continuous buying are chosen last.
+        """
+        product = min(self._unclaimed_with_stock(pieces), key=lambda candidate: candidate.left >= PLENTY)
+        self._claimed_ids.add(product.id)
         return product
 
     def plentiful(self) -> list[Product]:
-        """All that customers cannot sell out, but for the scenario's own. Raises Skipped when there is none."""
-        found = self._with(PLENTY)
-        self._taken.update(one.id for one in found)
-        return found
+        """Claim all unclaimed products with enough stock for continuous buying. Raises Skipped if there is none."""
+        products = self._unclaimed_with_stock(PLENTY)
+        self._claimed_ids.update(product.id for product in products)
+        return products
 
-    def first(self, number: int) -> list[Product]:
-        """So many different ones. Raises Skipped when the profile names fewer."""
-        if number > len(self._ids):
-            raise Skipped(f"needs {number} products, and the profile names {len(self._ids)} (key own.products)")
-        return self._all[:number]
+    def first(self, count: int) -> list[Product]:
+        """Return the first `count` products. Raises Skipped if the profile lists fewer."""
+        if count > len(self._ids):
+            raise Skipped(f"needs {count} products, and the profile names {len(self._ids)} (key own.products)")
+        return self._products[:count]
 
-    def _with(self, pieces: int) -> list[Product]:
-        free = [one for one in self._all if one.id not in self._taken]
-        if found := [one for one in free if one.left >= pieces]:
-            return found
-        left = ", ".join(f"{one.id} has {one.left}" for one in free) or "the scenario uses every one already"
-        raise Skipped(f"needs a product with {pieces} pieces left: {left}. Restock one, or add one to own.products")
+    def _unclaimed_with_stock(self, pieces: int) -> list[Product]:
+        """Return the unclaimed products with at least `pieces` available. Raises Skipped if there is none."""
+        unclaimed = [product for product in self._products if product.id not in self._claimed_ids]
+        if in_stock := [product for product in unclaimed if product.left >= pieces]:
+            return in_stock
+        levels = ", ".join(f"{product.id} has {product.left}" for product in unclaimed)
+        reason = levels or "the scenario uses every one already"
+        raise Skipped(f"needs a product with {pieces} pieces left: {reason}. Restock one, or add one to own.products")
 
     @cached_property
-    def _all(self) -> list[Product]:
-        self._wait_for_turn()
-        stocks, prices = self._told(STOCK, api.stocked), self._told(PRICE, api.priced)
-        return [_product(*told) for told in zip(self._ids, stocks, prices, strict=True)]
+    def _products(self) -> list[Product]:
+        """All the listed products. The first access locks them for this scenario, and reads their stock and prices."""
+        self._lock_products()
+        stocks, prices = self._query_each_product(STOCK, api.stocked), self._query_each_product(PRICE, api.priced)
+        return [
+            _parse_product(product_id, stock, price)
+            for product_id, stock, price in zip(self._ids, stocks, prices, strict=True)
+        ]
 
-    def _told(self, service: str, call: Callable[[str], HttpRequest]) -> list[HttpResponse]:
-        return self._system.service(service).send_all([call(one) for one in self._ids], _AT_ONCE)
+    def _query_each_product(self, service: str, build_request: Callable[[str], HttpRequest]) -> list[HttpResponse]:
+        """Send one request per product to a service, and return the responses in the same order."""
+        return self._system.service(service).send_all(
+            [build_request(product_id) for product_id in self._ids], _CONCURRENCY
+        )
 
-    def _wait_for_turn(self) -> None:
-        """The workers of a run are processes on one machine; the kernel frees the lock of one that dies."""
-        file = Path(tempfile.gettempdir(), f"holdfast-{os.getuid()}-{self._system.namespace}-products.lock")
-        held = file.open("a")
-        self._system.clean_up("let other scenarios use the products", held.close)
-        fcntl.flock(held, fcntl.LOCK_EX)
+    def _lock_products(self) -> None:
+        """Wait until no other scenario uses the products, and lock them until this one ends.
+
+        A file lock is enough, because a run's workers share one machine. The kernel releases it if a worker dies.
+        """
+        path = Path(tempfile.gettempdir(), f"holdfast-{os.getuid()}-{self._system.namespace}-products.lock")
+        lock_file = path.open("a")
+        self._system.clean_up("let other scenarios use the products", lock_file.close)
+        fcntl.flock(lock_file, fcntl.LOCK_EX)
 
 
-def _product(product: str, stock: HttpResponse, price: HttpResponse) -> Product:
-    pieces, reserved = (int(figure(STOCK, product, stock, name)) for name in ("stockLevel", "reservedStock"))
-    amount, currency = (str(figure(PRICE, product, price, name)) for name in ("basePrice", "currency"))
-    return Product(product, pieces, Decimal(amount), reserved, currency)
+def _parse_product(product_id: str, stock: HttpResponse, price: HttpResponse) -> Product:
+    """Build a product from the responses of the stock service and the price service."""
+    pieces, reserved = (int(figure(STOCK, product_id, stock, name)) for name in ("stockLevel", "reservedStock"))
+    amount, currency = (str(figure(PRICE, product_id, price, name)) for name in ("basePrice", "currency"))
+    return Product(product_id, pieces, Decimal(amount), reserved, currency)
 
 
-def figure(service: str, product: str, answer: HttpResponse, name: str) -> Any:
-    """One field of what a service itself says of a product. Raises Unknown when it does not say that."""
-    if answer.status == 200 and answer.json_field(name) is not None:
-        return answer.json_field(name)
-    why = f"its answer has no {name}" if answer.status == 200 else answer.describe_error()
-    headline = f"the {service} does not tell of the product {product}: {why}"
-    remedy = f"Under own.products, name only products for which it answers GET {answer.path} with {name}."
+def figure(service: str, product_id: str, response: HttpResponse, field: str) -> Any:
+    """Return a field of a service's response about a product. Raises Unknown after an error, or if it is missing."""
+    if response.status == 200 and response.json_field(field) is not None:
+        return response.json_field(field)
+    reason = f"the response has no {field}" if response.status == 200 else response.describe_error()
+    headline = f"the product {product_id} could not be read from the {service}: {reason}"
+    remedy = f"In own.products, list only products for which GET {response.path} returns {field}."
     raise Unknown(Explanation(headline, remedies=[remedy]))

@@ -1,4 +1,4 @@
-"""How the store refuses what it must not or cannot do, by the reasons that the features name."""
+"""The HTTP status and error code that the store must return for each rejection reason in the features."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from holdfast.plugin.checks import RejectionReason
 from holdfast_examples.hello_dd.binding import api
 
-# What happens to the calls of a service: how the gateway answers, and how its word for it ends.
+# A service's failure -> the gateway's status, and the suffix of its error code.
 _FAILURES = {
     "fails": (502, "error"),
     "breaks off its answer": (502, "error"),
@@ -17,26 +17,30 @@ _FAILURES = {
 }
 
 
-def _reason(text: str, status: int, code: str, *also: RejectionReason) -> RejectionReason:
-    return RejectionReason(text, status, {"error.code": code}, alternatives=also)
+def _reason(text: str, status: int, code: str, *alternatives: RejectionReason) -> RejectionReason:
+    """Return a rejection reason that matches this status and error code, or any of the alternatives."""
+    return RejectionReason(text, status, {"error.code": code}, alternatives=alternatives)
 
 
-_ALL = (
-    # Whether there is such a product is known only when it is looked for: that is another status.
-    _reason("it contains a mistake", 422, "invalid_request", _reason("", 400, "unknown_product")),
-    _reason("there is no such product", 404, "product_not_found"),
-    _reason("stock and price are missing", 503, "dependencies_unavailable"),
-    _reason("only staff may do this", 403, "failure_mode_forbidden"),
-    *(
-        _reason(f"the {service} {trouble}", status, f"{name}_{kind}")
-        for service, name in api.BEHIND.items()
-        for trouble, (status, kind) in _FAILURES.items()
-    ),
-)
-REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}
+def _all_reasons() -> list[RejectionReason]:
+    """Return the store's general rejection reasons, and one for each way in which each service can fail."""
+    reasons = [
+        # An unknown product passes validation and fails only at the lookup, so it has another status.
+        _reason("it contains a mistake", 422, "invalid_request", _reason("", 400, "unknown_product")),
+        _reason("there is no such product", 404, "product_not_found"),
+        _reason("stock and price are missing", 503, "dependencies_unavailable"),
+        _reason("only staff may do this", 403, "failure_mode_forbidden"),
+    ]
+    for service, api_name in api.BEHIND.items():
+        for failure, (status, suffix) in _FAILURES.items():
+            reasons.append(_reason(f"the {service} {failure}", status, f"{api_name}_{suffix}"))
+    return reasons
+
+
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _all_reasons()}
 
 
 def only_left(pieces: int) -> RejectionReason:
-    """More was ordered than there is, and the customer is told how much that is."""
-    told = {"error.code": "insufficient_stock", "error.details.available": pieces}
-    return RejectionReason(f"only {pieces} pieces are left", 400, told)
+    """Return the rejection for insufficient stock, which must state that `pieces` are available."""
+    expected_fields = {"error.code": "insufficient_stock", "error.details.available": pieces}
+    return RejectionReason(f"only {pieces} pieces are left", 400, expected_fields)

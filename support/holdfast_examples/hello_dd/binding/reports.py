@@ -1,4 +1,4 @@
-"""Stock reports that a manager orders: finished with the right figures, or failed with the reason."""
+"""Requests stock reports, and checks that they either complete with correct values or fail with the reason."""
 
 from __future__ import annotations
 
@@ -20,19 +20,20 @@ from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.products import figure
 from holdfast_examples.hello_dd.binding.store import STOCK, WORKER, Product, store_of
 
-_LINE = """
+_LINE_QUERY = """
 SELECT product_id AS "productId", sku, stock_level AS "stockLevel", reserved_stock AS "reservedStock",
        stock_level - reserved_stock AS "availableStock"
 FROM inventory.products WHERE product_id = %s
 """
-# What the totals of a report are called, and what of its lines they add up.
+# Each total in a report -> the field of the report's lines that it sums.
 _TOTALS = {"stock": "stockLevel", "reserved": "reservedStock", "available": "availableStock"}
-_BUSY = "kind=latency,arg=9000,match=/api/v1/products,count=1"  # 9 s; the worker gives a call up after 10
-_BUSY_S = 60.0  # seconds within which the worker asks for the stock
-HELD_UP = ProxiedCalls(STOCK).hit(_BUSY_S)  # the fault that keeps the worker busy
-_RECENT_S = 60  # seconds of log in which it is found
-_BEGUN_S = 9.0  # seconds until it has: then it would be finished
-# By the words of the feature: days from the start of the report to its end, and what it is about.
+_DELAY_FAULT = "kind=latency,arg=9000,match=/api/v1/products,count=1"  # 9 s, just under the worker's 10 s timeout
+_DELAY_FAULT_S = 60.0  # the worker must request the stock within this time
+HELD_UP = ProxiedCalls(STOCK).hit(_DELAY_FAULT_S)  # declares the fault that keeps the worker busy
+_LOG_WINDOW_S = 60  # how far back to search the worker's log for the job
+_START_TIMEOUT_S = 9.0  # after this, the delayed report would already be finished
+_NO_RESULT = "the report is marked as completed but has no result"
+# A mistake's name in the feature -> the days from the report's start date to its end date, and the report's type.
 MISTAKES: Mapping[str, tuple[int, str]] = {
     "an end before its start": (-1, "inventory_summary"),
     "an unknown kind of figures": (0, "unheard_of"),
@@ -41,129 +42,145 @@ MISTAKES: Mapping[str, tuple[int, str]] = {
 
 @dataclass(frozen=True, slots=True)
 class Report(RequestBatch):
-    """A report that was ordered."""
+    """The response to a request for a stock report."""
 
-    at: float  # on the suite's clock
-    attempts: int = 1  # that it takes at least
+    at: float  # when it was requested, by `time.monotonic()`
+    attempts: int = 1  # the minimum number of attempts that the worker is expected to need
 
 
 def order(world: World, days: int = 0, kind: str = "inventory_summary", attempts: int = 1) -> Report:
-    """The manager orders a report that begins today and ends so many days later."""
-    system, at = store_of(world), time.monotonic()
+    """Request a report that covers today and the next `days` days. It is expected to take at least `attempts`."""
+    system, requested_at = store_of(world), time.monotonic()
     start = system.cluster.now().date()
-    call = api.report(start.isoformat(), (start + timedelta(days)).isoformat(), kind)
-    return Report("A stock report", [system.website.ask(call)], at, attempts)
+    request = api.report(start.isoformat(), (start + timedelta(days)).isoformat(), kind)
+    return Report("A stock report", [system.website.ask(request)], requested_at, attempts)
 
 
 def keep_busy(world: World) -> Report:
-    """A report that the worker has begun, and for which it waits for the stock service. Raises Broken when it has not.
+    """Request a report, keep its worker waiting for the stock service, and aim the next pod deletion at that worker.
 
-    Only its first attempt is held up: whoever makes it anew is as quick as ever.
+    Only the first attempt is delayed, so a retry runs at normal speed. Raises Broken if no worker starts the report.
     """
     demand_open(world.installation.profile, "report_worker")
-    ProxiedCalls(STOCK).disturb(world, _BUSY, _BUSY_S)
+    ProxiedCalls(STOCK).disturb(world, _DELAY_FAULT, _DELAY_FAULT_S)
     report = order(world, attempts=2)
-    world.eventually(lambda _: _status(world, report), _is("running"), _BEGUN_S, f"The {WORKER} has not begun")
-    reason = "No instance has the report in its log"
-    busy_pod = world.eventually(lambda _: _who_makes(world, report), not_none(), _BEGUN_S, reason)
+    reason = f"The {WORKER} has not started the report"
+    world.eventually(lambda _: _fetch_status(world, report), _has_status("running"), _START_TIMEOUT_S, reason)
+    reason = f"No pod of the {WORKER} has logged the report's job ID"
+    busy_pod = world.eventually(lambda _: _find_worker_pod(world, report), not_none(), _START_TIMEOUT_S, reason)
     assert busy_pod is not None
     shared_faults.aim_at(world, busy_pod)
     return report
 
 
-def _who_makes(world: World, report: Report) -> str | None:
-    """The instance whose log has the report."""
-    system, (accepted,) = store_of(world), report.answers
-    container, number = system.profile.entry(WORKER).container, str(accepted.json_field("jobId"))
+def _find_worker_pod(world: World, report: Report) -> str | None:
+    """Return the name of the worker pod that has logged the report's job ID, or None if none has."""
+    system = store_of(world)
+    (accepted,) = report.answers
+    container = system.profile.entry(WORKER).container
+    job_id = str(accepted.json_field("jobId"))
     pods = system.parts.ready_pods(WORKER)
-    logs = {pod.name: system.cluster.logs(system.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods}
-    return next((name for name, text in logs.items() if number in text), None)
+    logs = {pod.name: system.cluster.logs(system.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods}
+    return next((name for name, text in logs.items() if job_id in text), None)
 
 
 def demand_finished(world: World, limit: float) -> None:
-    """Raises Broken unless the report is finished in time, and says what is stored."""
+    """Raise Broken unless the report completes within `limit` seconds, and matches the stored stock."""
     report = world.things.get(Report)
-    ended = _end(world, report, limit)
-    matcher = has_the_right_figures(_line(world), report.attempts)
-    expect(ended, matcher, "A stock report is not finished with the right figures")
+    response = _end(world, report, limit)
+    matcher = has_the_right_figures(_expected_line(world), report.attempts)
+    expect(response, matcher, "The stock report did not finish with the correct values")
 
 
-def _line(world: World) -> Row:
-    """The line of the scenario's product as the tables have it, or else as the stock service tells it."""
-    system, product = store_of(world), world.things.get(Product).id
+def _expected_line(world: World) -> Row:
+    """Return the correct report line for the scenario's product, from the database or else from the stock service."""
+    system, product_id = store_of(world), world.things.get(Product).id
     if not why_shut(world.installation.profile, "store_tables"):
-        (stored,) = system.stored(_LINE, [product])
+        (stored,) = system.stored(_LINE_QUERY, [product_id])
         return stored
-    told = system.service(STOCK).ask(api.stocked(product))
-    return {"productId": product, **{name: figure(STOCK, product, told, name) for name in _TOTALS.values()}}
+    response = system.service(STOCK).ask(api.stocked(product_id))
+    return {"productId": product_id, **{name: figure(STOCK, product_id, response, name) for name in _TOTALS.values()}}
 
 
 def demand_failed(world: World, limit: float, service: str) -> None:
-    """Raises Broken unless the report is marked as failed in time, and names this service."""
-    ended = _end(world, world.things.get(Report), limit)
-    expect(ended, has_failed_because_of(service), "A stock report that cannot be made does not say so")
+    """Raise Broken unless the report fails within `limit` seconds, with an error that names this service."""
+    response = _end(world, world.things.get(Report), limit)
+    expect(response, has_failed_because_of(service), "The stock report was not marked as failed with the right cause")
 
 
 def _end(world: World, report: Report, limit: float) -> HttpResponse:
-    left = max(0.0, report.at + limit - time.monotonic())
-    over, reason = _is("completed", "failed"), f"A stock report was not over within {limit:g} s"
-    return world.eventually(lambda _: _status(world, report), over, left, reason)
+    """Return the report's final status. Raises Broken if it has none `limit` seconds after it was requested."""
+    seconds_left = max(0.0, report.at + limit - time.monotonic())
+    reason = f"The stock report neither completed nor failed within {limit:g} s"
+    return world.eventually(
+        lambda _: _fetch_status(world, report), _has_status("completed", "failed"), seconds_left, reason
+    )
 
 
-def _status(world: World, report: Report) -> HttpResponse:
+def _fetch_status(world: World, report: Report) -> HttpResponse:
+    """Request the report's current status. Raises Broken if the store never accepted the report."""
     (accepted,) = report.answers
     expect(accepted, answered(202), "A stock report was not accepted")
     return store_of(world).website.ask(api.report_status(str(accepted.json_field("jobId"))))
 
 
-def _is(*statuses: str) -> ComplaintMatcher[HttpResponse]:
-    return without_complaints(
-        " or ".join(statuses),
-        lambda seen: (
-            []
-            if seen.json_field("status") in statuses
-            else [f"it is {seen.json_field('status') or seen.describe_error()}"]
-        ),
-    )
+def _has_status(*statuses: str) -> ComplaintMatcher[HttpResponse]:
+    """Match the status response of a report that is in one of these states."""
+
+    def complaints(response: HttpResponse) -> list[str]:
+        status = response.json_field("status")
+        if status in statuses:
+            return []
+        if status:
+            return [f"the report's status is {status}"]
+        return [f"the report's status could not be read: {response.describe_error()}"]
+
+    return without_complaints(" or ".join(statuses), complaints)
 
 
-def _empty(report: HttpResponse) -> list[str]:
-    empty = report.json_field("status") == "completed" and not report.json_field("result")
-    return ["a report was called completed and has no result"] if empty else []
+def _is_completed_without_result(report: HttpResponse) -> bool:
+    return report.json_field("status") == "completed" and not report.json_field("result")
 
 
-def has_the_right_figures(stored: Row, attempts: int = 1) -> ComplaintMatcher[HttpResponse]:
-    """Matches a finished report with this line in it and none twice, whose totals are the sums of its lines.
+def has_the_right_figures(expected_line: Row, attempts: int = 1) -> ComplaintMatcher[HttpResponse]:
+    """Match a completed report that has this line, no duplicate lines, and totals that are the sums of its lines.
 
-    Raises Unknown when it took fewer attempts: then its worker was not lost while it was busy with it.
+    Raises Unknown if it took fewer than `attempts`, because the fault then did not interrupt its worker.
     """
 
     def complaints(report: HttpResponse) -> list[str]:
-        if report.json_field("status") != "completed" or _empty(report):
-            return _empty(report) or [f"it has failed: {format_value(report.json_field('error'))}"]
+        if _is_completed_without_result(report):
+            return [_NO_RESULT]
+        if report.json_field("status") != "completed":
+            return [f"the report failed: {format_value(report.json_field('error'))}"]
         if report.json_field("attempts") < attempts:
-            raise Unknown("the report was finished before its worker was lost")
+            raise Unknown("the report was finished before its worker was lost, so no retry was tested")
         lines = report.json_field("result.lines")
-        line: Row = next((one for one in lines if one["productId"] == stored["productId"]), {})
-        sums = {total: sum(one[name] for one in lines) for total, name in _TOTALS.items()}
-        wrong = differences(sums, report.json_field("result.totals"), list(sums))
-        twice = len(lines) - len({one["productId"] for one in lines})
-        if twice:
-            return [f"the report was made more than once: {twice} of its lines are there again"]
-        return [*differences(stored, line, list(stored)), *(f"total: {text}" for text in wrong)]
+        actual_line: Row = next((line for line in lines if line["productId"] == expected_line["productId"]), {})
+        sums: dict[str, int] = {}
+        for total, field in _TOTALS.items():
+            sums[total] = sum(line[field] for line in lines)
+        wrong_totals = differences(sums, report.json_field("result.totals"), list(sums))
+        duplicates = len(lines) - len({line["productId"] for line in lines})
+        if duplicates:
+            return [f"the report was generated more than once: {duplicates} of its lines are duplicates"]
+        problems = differences(expected_line, actual_line, list(expected_line))
+        problems.extend(f"total: {difference}" for difference in wrong_totals)
+        return problems
 
-    return without_complaints("a finished report with the right figures", complaints)
+    return without_complaints("a completed report with the correct values", complaints)
 
 
 def has_failed_because_of(service: str) -> ComplaintMatcher[HttpResponse]:
-    """Matches a report that is marked as failed, with an error that names this service."""
+    """Match a report that is marked as failed, with an error that names this service."""
 
     def complaints(report: HttpResponse) -> list[str]:
-        named = str(report.json_field("error.code")).startswith(api.BEHIND[service])
-        if report.json_field("status") == "failed" and named:
+        names_service = str(report.json_field("error.code")).startswith(api.BEHIND[service])
+        status = report.json_field("status")
+        if status == "failed" and names_service:
             return []
-        return _empty(report) or [
-            f"it is {report.json_field('status')}, its error is {format_value(report.json_field('error'))}"
-        ]
+        if _is_completed_without_result(report):
+            return [_NO_RESULT]
+        return [f"the report's status is {status}, and its error is {format_value(report.json_field('error'))}"]
 
     return without_complaints(f"a report that has failed because of the {service}", complaints)

@@ -1,4 +1,4 @@
-"""Looks for a request's number in logs of any format, as support would with grep."""
+"""Searches logs of any format for request IDs, as a support engineer would with grep."""
 
 from __future__ import annotations
 
@@ -7,24 +7,27 @@ from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK
 
-_RECENT_S = 120  # of log that are read: a scenario's requests are younger
+_LOG_WINDOW_S = 120  # long enough to include all of a scenario's requests
 
 
 def demand_found(world: World) -> None:
-    """Raises Broken unless the logs of the gateway and of both services have the number of each latest request."""
-    found: ComplaintMatcher[list[str]] = without_complaints("every number in every log", lambda missing: missing)
+    """Raise Broken unless the gateway and both services have logged the ID of every request in the latest batch."""
+    all_logged: ComplaintMatcher[list[str]] = without_complaints("every request ID in every log", lambda gaps: gaps)
     world.eventually(
-        lambda _: _not_logged(world), found, telemetry.LOG_DELAY_S, "A request cannot be found in the logs"
+        lambda _: _not_logged(world), all_logged, telemetry.LOG_DELAY_S, "A request cannot be found in the logs"
     )
 
 
 def _not_logged(world: World) -> list[str]:
-    """Each service whose log lacks a number."""
-    system, numbers = world.installation, [answer.sent_id for answer in world.things.latest(RequestBatch).answers]
-    missing = []
-    for part in (GATEWAY, STOCK, PRICE):
-        container, pods = system.profile.entry(part).container, system.parts.ready_pods(part)
-        log = "\n".join(system.cluster.logs(system.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods)
-        if absent := sum(not number or number not in log for number in numbers):
-            missing.append(f"{absent} of {len(numbers)} requests are not in the log of the {part}")
-    return missing
+    """Return a message for each service whose log lacks the ID of a request in the latest batch."""
+    system = world.installation
+    request_ids = [response.sent_id for response in world.things.latest(RequestBatch).answers]
+    problems = []
+    for workload in (GATEWAY, STOCK, PRICE):
+        container, pods = system.profile.entry(workload).container, system.parts.ready_pods(workload)
+        log = "\n".join(
+            system.cluster.logs(system.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods
+        )
+        if missing_count := sum(not request_id or request_id not in log for request_id in request_ids):
+            problems.append(f"{missing_count} of {len(request_ids)} requests are not in the log of the {workload}")
+    return problems

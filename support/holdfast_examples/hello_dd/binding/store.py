@@ -19,13 +19,14 @@ from holdfast_examples.hello_dd.binding.products import Product as Product
 from holdfast_examples.hello_dd.binding.reasons import REASONS
 from holdfast_examples.hello_dd.binding.settings import Own
 
-GATEWAY, WORKER = "gateway", "report worker"  # as profiles call them
+GATEWAY, WORKER = "gateway", "report worker"  # their names in a profile
 STOCK, PRICE = api.BEHIND
-_AT_ONCE = 8  # products that are made at the same time: more would wait for the services' database connections
-_SETTLED_S = 25.0  # until nothing is held any more for orders that failed: 20 s of rest, and some for looking
-_GOODS, _EACH = 10, 100_000  # for customers who keep buying: orders for the same kind wait for each other
-_USUAL_PRICE = Decimal("45.00")
-_PRICED = "SELECT product_id FROM pricing.prices WHERE product_id = ANY(%s)"
+_CONCURRENCY = 8  # for creating products; more requests would only queue for database connections
+_SETTLE_S = 25.0  # for failed orders to release their stock: 20 s, and a margin for polling
+_TRAFFIC_PRODUCTS = 10  # continuous buying uses several products, because orders for the same one block each other
+_TRAFFIC_STOCK = 100_000  # pieces of each
+_DEFAULT_PRICE = Decimal("45.00")
+_PRICED_QUERY = "SELECT product_id FROM pricing.prices WHERE product_id = ANY(%s)"
 
 
 class OnlineStore(OnPostgresAndRedis):
@@ -37,107 +38,122 @@ class OnlineStore(OnPostgresAndRedis):
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self._eventually = world.eventually
-        self._ordered: list[str] = []  # ids of the products that this scenario may sell
+        self._audited_ids: list[str] = []  # ids of the products that this scenario may sell
 
     @cached_property
     def own(self) -> Own:
-        """What the profile says of the store alone."""
+        """The profile's `own` section, with the settings that are specific to this store."""
         return Own.model_validate(self.profile.own)
 
     @property
     def ready_page(self) -> str:  # type: ignore[override]
-        """See Installation."""
+        """The path of the application's readiness endpoint."""
         return self.profile.entry(self.application).health or "/readyz"
 
     @property
     def names_instances(self) -> bool:
-        """See Installation."""
+        """True, because each response names the pod that served it."""
         return True
 
     def unserved(self) -> list[str]:
-        """See Installation: each instance of the gateway is asked for the health of what is behind it."""
-        answers = {pod.name: self.instance(pod, GATEWAY).ask(api.health()) for pod in self.parts.ready_pods(GATEWAY)}
-        return [f"{pod} does not serve: {one.describe_error()}" for pod, one in answers.items() if one.status != 200]
+        """Return a message for each ready gateway pod whose health check of the backend services fails."""
+        problems: list[str] = []
+        for pod in self.parts.ready_pods(GATEWAY):
+            response = self.instance(pod, GATEWAY).ask(api.health())
+            if response.status != 200:
+                problems.append(f"{pod.name} fails its health check: {response.describe_error()}")
+        return problems
 
     def stored(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
-        """The rows of any question to the database. Raises SqlError, and Unknown when the profile names none."""
+        """Run a query on the primary, and return its rows. Raises SqlError, or Unknown if there is no database."""
         demand_open(self.profile, "store_tables")
         return self.sql.ask(self.database.leader_address, statement, params)
 
-    def look_up(self, order: str) -> HttpRequest:
-        """The call that reads an order by its number."""
+    def look_up(self, order_id: str) -> HttpRequest:
+        """Build the request that reads an order. Raises Skipped if the store has no such endpoint."""
         demand_open(self.profile, "order_look_up")
-        return api.look_up(order)
+        return api.look_up(order_id)
 
-    def in_stock(self, pieces: int = 10, price: Decimal = _USUAL_PRICE) -> Product:
-        """A product that nobody else buys meanwhile: a new one as described, or a fixed one with as many pieces."""
-        return self.take_in(pieces, price) if self.own.new_products else self._watched([self._fixed.one(pieces)])[0]
+    def in_stock(self, pieces: int = 10, price: Decimal = _DEFAULT_PRICE) -> Product:
+        """Return a product that only this scenario buys: a new one, or else an existing one with enough stock."""
+        if self.own.new_products:
+            return self.take_in(pieces, price)
+        return self._audit_at_end([self._existing_products.one(pieces)])[0]
 
     def in_plenty(self) -> list[Product]:
-        """Products that customers cannot sell out."""
+        """Return products with so much stock that continuous buying cannot sell them out."""
         if self.own.new_products:
-            return [self.take_in(_EACH, _USUAL_PRICE) for _ in range(_GOODS)]
-        return self._watched(self._fixed.plentiful())
+            return [self.take_in(_TRAFFIC_STOCK, _DEFAULT_PRICE) for _ in range(_TRAFFIC_PRODUCTS)]
+        return self._audit_at_end(self._existing_products.plentiful())
 
     def take_in(self, pieces: int, price: Decimal) -> Product:
-        """A new product that only this scenario sells. Raises Broken when a service refuses it."""
+        """Create a product that only this scenario uses. Raises Broken if a service rejects it."""
         product = Product(f"{self.own.product_prefix}{self.run}-{secrets.token_hex(4)}", pieces, price)
         demand_open(self.profile, "new_products")
-        self._make(self._watched([product]))
+        self._create_products(self._audit_at_end([product]))
         return product
 
-    def shelf(self, number: int) -> list[Product]:
-        """Products that nobody buys, each with a stock and a price of its own; made when they are not there yet."""
+    def shelf(self, count: int) -> list[Product]:
+        """Return `count` products that nobody buys, each with a different stock and price. Create any that
+        are missing.
+        """
         if not self.own.new_products:
-            return self._fixed.first(number) if number else []
+            return self._existing_products.first(count) if count else []
         prefix = f"{self.own.product_prefix}shelf-"
-        wanted = [Product(f"{prefix}{one:03}", one, one + Decimal("0.99")) for one in range(1, number + 1)]
-        rows = self.stored(_PRICED, [[product.id for product in wanted]]) if self.own.store_tables else []
-        known = {str(row["product_id"]) for row in rows}
-        self._make([product for product in wanted if product.id not in known])
-        return wanted
+        products = [Product(f"{prefix}{index:03}", index, index + Decimal("0.99")) for index in range(1, count + 1)]
+        rows = self.stored(_PRICED_QUERY, [[product.id for product in products]]) if self.own.store_tables else []
+        existing_ids = {str(row["product_id"]) for row in rows}
+        self._create_products([product for product in products if product.id not in existing_ids])
+        return products
 
     def change(self, product: Product, pieces: int, price: Decimal) -> Product:
-        """The product with another stock and price. Raises Broken when a service refuses that."""
+        """Set a product's stock and price, and return the updated product. Raises Broken if a service rejects that."""
         demand_open(self.profile, "new_products")
-        stock = self.service(STOCK).ask(api.set_stock(product.id, pieces))
-        expect(stock, answered(200), "The stock of a product cannot be changed")
-        expect(
-            self.service(PRICE).ask(api.set_price(product.id, str(price))), answered(200), "A price cannot be changed"
-        )
+        response = self.service(STOCK).ask(api.set_stock(product.id, pieces))
+        expect(response, answered(200), "The stock of a product could not be changed")
+        response = self.service(PRICE).ask(api.set_price(product.id, str(price)))
+        expect(response, answered(200), "The price of a product could not be changed")
         return Product(product.id, pieces, price)
 
     @cached_property
-    def _fixed(self) -> FixedProducts:
+    def _existing_products(self) -> FixedProducts:
         return FixedProducts(self, self.own.products)
 
-    def _watched(self, products: list[Product]) -> list[Product]:
-        """Where the tables can be read, the books of these products must add up when the scenario ends."""
-        if not self._ordered and self.own.store_tables and self.profile.section("database"):
-            self.clean_up("see that stock and orders add up", self._demand_sound_books)
-        self._ordered += [product.id for product in products]
+    def _audit_at_end(self, products: list[Product]) -> list[Product]:
+        """Schedule a check that these products' stock matches their orders when the scenario ends, and return them.
+
+        The check is left out if the database's tables cannot be read.
+        """
+        if not self._audited_ids and self.own.store_tables and self.profile.section("database"):
+            self.clean_up("check that stock and orders are consistent", self._require_consistent_stock)
+        self._audited_ids += [product.id for product in products]
         return products
 
-    def _make(self, products: Sequence[Product]) -> None:
-        """Somebody else may have made the same at the same time."""
-        stock = [api.add_product(product.id, product.pieces) for product in products]
-        prices = [api.set_price(product.id, str(product.price)) for product in products]
-        for answer in self.service(STOCK).send_all(stock, _AT_ONCE) if products else ():
-            expect(answer, answered(201, 409), "The stock service does not take a new product")
-        for answer in self.service(PRICE).send_all(prices, _AT_ONCE) if products else ():
-            expect(answer, answered(200), "The price service does not take a new price")
+    def _create_products(self, products: Sequence[Product]) -> None:
+        """Create the products in both services. A 409 is fine, since another scenario may create the same ones."""
+        if not products:
+            return
+        stock_requests = [api.add_product(product.id, product.pieces) for product in products]
+        price_requests = [api.set_price(product.id, str(product.price)) for product in products]
+        for response in self.service(STOCK).send_all(stock_requests, _CONCURRENCY):
+            expect(response, answered(201, 409), "The stock service did not accept a new product")
+        for response in self.service(PRICE).send_all(price_requests, _CONCURRENCY):
+            expect(response, answered(200), "The price service did not accept a new price")
 
-    def _demand_sound_books(self) -> None:
+    def _require_consistent_stock(self) -> None:
+        """Wait until the reserved stock matches the confirmed orders. Raises Broken if it does not in time."""
         self._eventually(
-            lambda _: books.read(self.stored, self._ordered),
+            lambda _: books.read(self.stored, self._audited_ids),
             books.add_up(),
-            _SETTLED_S,
+            _SETTLE_S,
             "Stock and orders do not add up",
         )
 
 
 def store_of(world: World) -> OnlineStore:
-    """The online store as this scenario uses it."""
+    """Return the scenario's installation as an `OnlineStore`. Raises Unknown if it is another system."""
     if not isinstance(world.installation, OnlineStore):
-        raise Unknown(f"{world.installation.profile.title} is no online store")
+        raise Unknown(
+            f"this step needs hello-dd's online store, but the profile describes {world.installation.profile.title}"
+        )
     return world.installation

@@ -1,4 +1,4 @@
-"""What holdfast needs to know of hello-dd."""
+"""Registers hello-dd with holdfast: its profile section, installation, step vocabulary and fault targets."""
 
 from __future__ import annotations
 

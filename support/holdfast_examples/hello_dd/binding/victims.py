@@ -1,4 +1,4 @@
-"""What only the online store has that can be hit on purpose."""
+"""The fault targets that are specific to the online store."""
 
 from __future__ import annotations
 
@@ -8,15 +8,16 @@ from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.shared_faults import ProxiedCalls
 from holdfast_examples.hello_dd.binding.store import STOCK
 
-_GIVE_BACK = "/api/v1/stock/release"
+_RELEASE_PATH = "/api/v1/stock/release"
 
 
-def _fail_to_give_back(world: World, seconds: float) -> None:
+def _fail_stock_releases(world: World, seconds: float) -> None:
+    """Make every request to release reserved stock fail with 500 for `seconds`."""
     demand_open(world.installation.profile, "stock_release")
-    ProxiedCalls(STOCK).disturb(world, f"kind=status,arg=500,match={_GIVE_BACK}", seconds)
+    ProxiedCalls(STOCK).disturb(world, f"kind=status,arg=500,match={_RELEASE_PATH}", seconds)
 
 
 OWN = [
-    # Of an order that fails: the stock service still reserves, and tells what is left.
-    Victim("giving pieces back", troubles={"fails": run(_fail_to_give_back).hitting(ProxiedCalls(STOCK).hit())}),
+    # Only the release for a failed order is affected. Reserving and reading stock still work.
+    Victim("giving pieces back", troubles={"fails": run(_fail_stock_releases).hitting(ProxiedCalls(STOCK).hit())}),
 ]

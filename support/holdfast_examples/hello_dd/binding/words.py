@@ -1,4 +1,4 @@
-"""What only the online store's features say: for each kind of gap in a sentence the words, and what they stand for."""
+"""The store's step vocabulary: for each parameter type, the phrases that it accepts and their values."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from holdfast_examples.common.binding.sales import Sale
 from holdfast_examples.hello_dd.binding import customers, health, orders, pages, reasons, reports
 
-# Words that stand for themselves are listed without a meaning.
+# In a list, each phrase is its own value.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subject": {"the health check of the store": health.look_up},
     "Doing": list(customers.DOING),

@@ -1,4 +1,4 @@
-# Stands between the gateway and worker on one side and the two services on the other.
+# Proxies the calls from the gateway and the worker to the stock and price services.
 apiVersion: v1
 kind: ConfigMap
 metadata:

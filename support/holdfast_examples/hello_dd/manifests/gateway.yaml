@@ -1,11 +1,11 @@
-# The way in: entrance -> gateway, and its worker.
+# The Ingress, the gateway behind it, and the gateway's worker.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: store
   labels: {app: api-gateway}
   annotations:
-    # A connection that could not be made is tried again at another instance: nothing was sent yet.
+    # Retry a failed connection on another pod. That is safe, because nothing has been sent yet.
     projectcontour.io/retry-on: connect-failure
     projectcontour.io/num-retries: "2"
     traefik.ingress.kubernetes.io/router.middlewares: retry-on-connect-failure@file
@@ -44,7 +44,7 @@ metadata:
   labels: {app: api-gateway, runs: service}
 spec:
   replicas: 2
-  progressDeadlineSeconds: 60   # without progress for so long, a release is reported as stuck
+  progressDeadlineSeconds: 60   # a rollout without progress for this long is reported as stuck
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector: {matchLabels: {app.kubernetes.io/name: api-gateway}}
   template:
@@ -54,7 +54,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # still works with one node; a lost node is not counted
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app.kubernetes.io/name: api-gateway}}
       containers:

@@ -1,4 +1,4 @@
-# The whole store. Its namespace is said here only; no other file names it.
+# The whole store. This is the only file that sets its namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hello-dd
@@ -15,16 +15,16 @@ components:
 configMapGenerator:
   - name: hello-dd-sql
     files: [store.sql]
-generatorOptions: {disableNameSuffixHash: true}   # it is read once: a change must not restart the database
+generatorOptions: {disableNameSuffixHash: true}   # the SQL is read once, so a change must not restart the database
 labels:
   - pairs: {app.kubernetes.io/part-of: hello-dd}
     includeTemplates: true
 patches:
   - path: ../../common/manifests/postgres/server.yaml
     target: {kind: StatefulSet, name: postgres}
-  - path: environment.yaml         # what the store's four programs have in common beside the component
+  - path: environment.yaml         # settings that the store's four services share, on top of the component
     target: {kind: Deployment, labelSelector: runs=service}
-  - target: {kind: Deployment, name: pricing-service}   # one instance does what the stock service shares between two
+  - target: {kind: Deployment, name: pricing-service}   # its one pod handles as much as the stock service's two
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu

@@ -24,7 +24,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule   # one machine is enough; a lost one is not counted
+          whenUnsatisfiable: DoNotSchedule   # still works with one node; a lost node is not counted
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app.kubernetes.io/name: inventory-service}}
       containers:

@@ -8,7 +8,7 @@ CREATE ROLE pricing LOGIN PASSWORD :'pricing_password';
 CREATE ROLE orders LOGIN PASSWORD :'orders_password';
 CREATE ROLE acceptance_ro LOGIN PASSWORD :'acceptance_ro_password' IN ROLE pg_read_all_data;
 ALTER ROLE acceptance_ro SET default_transaction_read_only = on;
-ALTER ROLE orders SET search_path = jobs;   -- procrastinate names its tables without a schema, everybody else with one
+ALTER ROLE orders SET search_path = jobs;   -- only procrastinate uses table names without a schema
 
 CREATE DATABASE inventory;
 \connect inventory
@@ -31,7 +31,7 @@ CREATE TABLE inventory.stock_transactions (
   product_id text NOT NULL REFERENCES inventory.products,
   transaction_type text NOT NULL CHECK (transaction_type IN ('RESERVE', 'RELEASE')),
   quantity integer NOT NULL CHECK (quantity >= 0),
-  reference_id text NOT NULL,                -- the order
+  reference_id text NOT NULL,                -- the order's ID
   correlation_id text,
   created_at timestamptz NOT NULL DEFAULT now(),
   UNIQUE (reference_id, product_id, transaction_type)
@@ -72,15 +72,15 @@ CREATE TABLE orders.orders (
   total numeric(12, 2),
   currency text,
   failure_code text,
-  compensated boolean NOT NULL DEFAULT false,   -- whether a refused or failed order holds nothing any more
+  compensated boolean NOT NULL DEFAULT false,   -- whether a rejected or failed order's stock has been released
   correlation_id text NOT NULL,
   request_id text NOT NULL,
   created_at timestamptz NOT NULL DEFAULT now(),
   updated_at timestamptz NOT NULL DEFAULT now()
 );
--- The key of an order that was refused or failed may be used again.
+-- The idempotency key of a rejected or failed order may be reused.
 CREATE UNIQUE INDEX ON orders.orders (idempotency_key) WHERE status IN ('PENDING', 'CONFIRMED');
--- What the worker looks for every 2 s.
+-- For the unfinished orders that the worker polls for every 2 s.
 CREATE INDEX ON orders.orders (updated_at) WHERE status <> 'CONFIRMED' AND NOT compensated;
 CREATE TABLE orders.order_items (
   order_id text NOT NULL REFERENCES orders.orders,

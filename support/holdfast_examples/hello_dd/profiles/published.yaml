@@ -1,5 +1,5 @@
 # A store that has only what its team's documents describe: copy this file and put in your names.
-# What runs and what is skipped: the example's README.md. Switch on each key of `own` that your store has.
+# The example's README.md says which scenarios run. Enable each key of `own` that your store supports.
 promises: [hello-dd]
 cluster: {namespace: hello-dd}
 workloads:
@@ -11,7 +11,7 @@ web:
 # With the example's proxy between the gateway and the two services:
 # fault_proxy: {routes: {stock service: 8001, price service: 8002}}
 own:
-  products: [123, 456, 789, 101, 202, 303, 404, 505]   # a run orders a few pieces of them, for good
+  products: [123, 456, 789, 101, 202, 303, 404, 505]   # each run permanently uses up a few pieces
   new_products: false
   store_tables: false
   order_look_up: false

@@ -1,5 +1,5 @@
-# A service behind the online store that confirms things, for WB-107; they stay, since it removes none.
-# It has no disruption budget: WB-108 is broken, with this cause.
+# The stock service as a website that accepts writes, for WB-107. The test products remain, because it cannot delete
+# them. It has no PodDisruptionBudget, so WB-108 fails and names that cause.
 promises: [web]
 cluster: {namespace: hello-dd}
 workloads: {server: {deployment: inventory-service, replicas: {at_least: 2}, port: 8001, health: /readyz}}

@@ -1,4 +1,4 @@
-# As store-website.yaml, for customers who come through the Ingress.
+# Like store-website.yaml, but requests go through the Ingress.
 promises: [web]
 cluster: {namespace: hello-dd}
 workloads: {gateway: {deployment: api-gateway, replicas: {at_least: 2}, port: 8000, health: /readyz}}

@@ -1,4 +1,4 @@
-# As store-website.yaml, for somebody who is content with a single instance.
+# Like store-website.yaml, but a single replica is acceptable.
 promises: [web]
 cluster: {namespace: hello-dd}
 workloads: {gateway: {deployment: api-gateway, replicas: {at_least: 1}, port: 8000, health: /readyz}}

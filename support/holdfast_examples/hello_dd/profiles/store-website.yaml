@@ -1,5 +1,5 @@
-# The entrance of the online store as a stranger would describe it: its customers ask a Service. Every promise of
-# features/web is kept that needs neither an autoscaler nor something that is written.
+# The store's gateway as a generic website, reached through its Service. It keeps every promise in features/web that
+# needs neither an autoscaler nor writes.
 promises: [web]
 cluster: {namespace: hello-dd}
 workloads: {gateway: {deployment: api-gateway, replicas: {at_least: 2}, port: 8000, health: /readyz}}

@@ -1,49 +1,49 @@
-# Every deliberate breakage of the store, one change each. Taken back by delivering the store anew.
-#   kind     fresh: removed and delivered with what lies in the folder of its id | live: applied to the running store
-#            | switch: a word in SABOTAGE of hello-dd-settings, all four programs restarted
-#   steps    what is done, in order
+# The store's sabotages: deliberate defects of one change each. Redeploying the store reverts them.
+#   kind     fresh: removed, then deployed from the folder named after the id | live: applied to the running store
+#            | switch: added to SABOTAGE in hello-dd-settings, after which all four services are restarted
+#   steps    the changes to apply, in order
 #   restart  workloads that read the changed setting only at start
-#   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
-#   profile  by which it is proved, where it breaks what is promised of any website (features/web)
+#   origin   where the defect comes from; "own" = invented here, for promises that no other sabotage covers
+#   profile  the profile to prove it with, if it breaks a promise of any website (features/web)
 - id: HD-S-01
   kind: fresh
-  change: "Deployment pricing-service: its ready page is looked for at /nowhere"
+  change: "Deployment pricing-service: the readiness probe requests /nowhere"
   must_fail: [HD-101]
   named_cause: "Readiness probe failed: HTTP probe failed with statuscode: 404"
   origin: "document (its waiting script does not exist)"
 - id: HD-S-02
   kind: switch
-  change: "constant-health: the stock service calls itself healthy without asking its database"
+  change: "constant-health: the stock service reports healthy without checking its database"
   must_fail: [HD-343]
   named_cause: "pass their readiness probe, and receive requests"
   origin: published product
   steps: [{switch: constant-health}]
 - id: HD-S-03
   kind: switch
-  change: "page-cache: the gateway keeps pages for 300 s"
+  change: "page-cache: the gateway caches pages for 300 s"
   must_fail: [HD-121]
   named_cause: "stockLevel is 10 instead of 7"
   origin: published product
   steps: [{switch: page-cache}]
 - id: HD-S-04
   kind: switch
-  change: "one-after-another: the gateway asks for the price when it has the stock"
+  change: "one-after-another: the gateway requests the price only after it has received the stock"
   must_fail: [HD-122]
   named_cause: "the price service was only called when the stock service had answered"
   origin: general
   steps: [{switch: one-after-another}]
 - id: HD-S-05
   kind: switch
-  change: "any-error-is-a-failure: a service's refusal is repeated, counted by the breaker and answered with 502"
+  change: "any-error-is-a-failure: a service's 4xx response is retried, counted by the circuit breaker and returned as 502"
   must_fail: [HD-123, HD-142, HD-261, HD-284]
-  named_cause: "which is no refusal because only 10 pieces are left: inventory_error"
+  named_cause: "should have been rejected because only 10 pieces are left: inventory_error"
   origin: published design
   steps: [{switch: any-error-is-a-failure}]
 - id: HD-S-06
   kind: switch
-  change: "invented-goods: the gateway fills a missing part with made-up figures"
+  change: "invented-goods: the gateway makes up the stock or price if a service fails"
   must_fail: [HD-124, HD-341]
-  named_cause: "the page shows a figure that no service gave"
+  named_cause: "the page shows values that no service returned"
   origin: published product
   steps: [{switch: invented-goods}]
 - id: HD-S-07
@@ -55,28 +55,28 @@
   steps: [{switch: no-price-part}]
 - id: HD-S-08
   kind: switch
-  change: "simulated-checkout: every order is confirmed, numbered by the clock's second, and nothing is reserved"
+  change: "simulated-checkout: every order is confirmed, with the current second as its ID, and nothing is reserved"
   must_fail: [HD-141, HD-142, HD-147]
   named_cause: "confirmed sales share"
   origin: published product
   steps: [{switch: simulated-checkout}]
 - id: HD-S-09
   kind: switch
-  change: "read-then-write: the stock service reads the stock, waits 20 ms and writes the new number"
+  change: "read-then-write: the stock service reads the stock without a lock, waits 20 ms and writes the new level"
   must_fail: [HD-143]
   named_cause: "more pieces sold than were in stock"
   origin: published product
   steps: [{switch: read-then-write}]
 - id: HD-S-10
   kind: switch
-  change: "release-not-sent: the gateway notes that pieces were given back and does not give them back"
+  change: "release-not-sent: the gateway records that reserved stock was released, but does not release it"
   must_fail: [HD-144]
   named_cause: "never went back into stock after their order had failed"
   origin: published design
   steps: [{switch: release-not-sent}]
 - id: HD-S-12
   kind: switch
-  change: "key-ignored: the gateway does not look at the key of an order"
+  change: "key-ignored: the gateway ignores an order's idempotency key"
   must_fail: [HD-146]
   named_cause: "one order that was sent again became 2 orders"
   origin: general
@@ -86,39 +86,39 @@
   change: "bulk-one-by-one: products are checked one by one, and the first problem ends the list"
   must_fail: [HD-161]
   named_cause: "results for 9 products"
-  origin: "document (any number of results above zero is enough there)"
+  origin: "document (it accepts any number of results above zero)"
   steps: [{switch: bulk-one-by-one}]
 - id: HD-S-14
   kind: switch
-  change: "acked-first: the worker marks a report as completed before it makes it"
+  change: "acked-first: the worker marks a report as completed before it generates it"
   must_fail: [HD-182, HD-183]
-  named_cause: "a report was called completed and has no result"
-  origin: "document (a failed report ends silently there)"
+  named_cause: "the report is marked as completed but has no result"
+  origin: "document (it ignores a failed report)"
   steps: [{switch: acked-first}]
 - id: HD-S-15
   kind: switch
-  change: "no-ids-to-pricing: the price service is told neither the numbers nor the trace of a request"
+  change: "no-ids-to-pricing: the price service receives neither the request IDs nor the trace context"
   must_fail: [HD-201, HD-204]
   named_cause: "requests are not in the log of the price service"
   origin: published product
   steps: [{switch: no-ids-to-pricing}]
 - id: HD-S-16
   kind: switch
-  change: "shared-number: the gateway passes on the number of whoever came last"
+  change: "shared-number: the gateway forwards the ID of the most recent request instead of the current one"
   must_fail: [HD-201]
   named_cause: "requests were logged under another request's ID"
   origin: general
   steps: [{switch: shared-number}]
 - id: HD-S-17
   kind: switch
-  change: "naive-errors: the gateway answers every failure with 200 and the text of the exception"
+  change: "naive-errors: the gateway responds to every failure with 200 and the text of the exception"
   must_fail: [HD-221, HD-301]
-  named_cause: "the health check was answered 200"
+  named_cause: "the health check returned 200"
   origin: published design
   steps: [{switch: naive-errors}]
 - id: HD-S-19
   kind: switch
-  change: "blocking-client: a call to the price service holds up the whole gateway instance"
+  change: "blocking-client: a call to the price service blocks the whole gateway pod"
   must_fail: [HD-241]
   named_cause: "requests that do not need the price service waited for it"
   origin: published product
@@ -144,7 +144,7 @@
   change: "ConfigMap hello-dd-settings BREAKER_FAILURES=100000 for api-gateway"
   must_fail: [HD-281]
   named_cause: "more than 0 calls to the price service"
-  origin: "document (nothing there shows whether the breaker opened)"
+  origin: "document (it does not check whether the circuit breaker opened)"
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {BREAKER_FAILURES: "100000"}}}
   restart: [Deployment/api-gateway]
@@ -152,8 +152,8 @@
   kind: switch
   change: "failure-mode-unguarded: no token is needed to simulate a failure"
   must_fail: [HD-301]
-  named_cause: "which is no refusal because only staff may do this"
-  origin: "document (anybody can, there)"
+  named_cause: "should have been rejected because only staff may do this"
+  origin: "document (it lets anybody simulate a failure)"
   steps: [{switch: failure-mode-unguarded}]
 - id: HD-S-27
   kind: switch
@@ -164,10 +164,10 @@
   steps: [{switch: slow-tail}]
 - id: HD-S-28
   kind: switch
-  change: "one-in-eight-wrong: one page in eight shows the figures of another product"
+  change: "one-in-eight-wrong: one page in eight shows the stock and price of another product"
   must_fail: [HD-321]
   named_cause: "the page was wrong, it did not show"
-  origin: "document (the status is the only check of the load there)"
+  origin: "document (its load test checks only the status)"
   steps: [{switch: one-in-eight-wrong}]
 - id: HD-S-29
   kind: switch
@@ -178,27 +178,27 @@
   steps: [{switch: confirm-before-commit}]
 - id: HD-S-32
   kind: switch
-  change: "failures-uncounted: the gateway's metrics leave out what ended in an error"
+  change: "failures-uncounted: the gateway's metrics leave out requests that failed"
   must_fail: [HD-381]
-  named_cause: "answers to the page of an unknown product rose by 0 instead of 10"
+  named_cause: "responses to the page of an unknown product rose by 0 instead of 10"
   origin: "document (metrics only if implemented)"
   steps: [{switch: failures-uncounted}]
 - id: HD-S-33
   kind: switch
   change: "plain-logs: the gateway also writes each request as plain text, with headers and body"
   must_fail: [HD-401]
-  named_cause: "is no JSON object"
+  named_cause: "is not a JSON object"
   origin: published product
   steps: [{switch: plain-logs}]
-# The report is there in time, complete and wrong.
+# The report is on time and complete, but wrong.
 - id: HD-S-34
   kind: switch
-  change: "pieces-counted-twice: a report says twice the stock"
+  change: "pieces-counted-twice: a report shows twice the actual stock"
   must_fail: [HD-181]
   named_cause: "stockLevel is 20 instead of 10"
   origin: own
   steps: [{switch: pieces-counted-twice}]
-# The gateway gives up before a slow service has answered, so a short delay becomes an outage.
+# The gateway times out before a slow service responds, so a short delay becomes an outage.
 - id: HD-S-37
   kind: live
   change: "ConfigMap hello-dd-settings CALL_TIMEOUT_S=0.4 for api-gateway"
@@ -208,7 +208,7 @@
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {CALL_TIMEOUT_S: "0.4"}}}
   restart: [Deployment/api-gateway]
-# The service is cut off as promised, and long after its repair it still is.
+# The circuit breaker opens as promised, but stays open long after the service has recovered.
 - id: HD-S-35
   kind: live
   change: "ConfigMap hello-dd-settings BREAKER_PAUSE_S=600 for api-gateway"
@@ -218,10 +218,10 @@
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {BREAKER_PAUSE_S: "600"}}}
   restart: [Deployment/api-gateway]
-# Both instances end before the new ones begin: some seconds in which nobody answers.
+# Both pods terminate before the new ones start, which causes several seconds of downtime.
 - id: HD-S-36
   kind: live
-  change: "Deployment api-gateway is renewed all at once (strategy Recreate)"
+  change: "Deployment api-gateway replaces all its pods at once (strategy Recreate)"
   must_fail: [HD-363]
   named_cause: "all old pods are terminated before a new one starts"
   origin: own
@@ -231,7 +231,7 @@
 # ------------------------------------------------------------------ what any website promises
 - id: WB-S-01
   kind: live
-  change: "Service api-gateway: leads to a port where nobody listens"
+  change: "Service api-gateway: targets a port on which nothing listens"
   must_fail: [WB-101]
   named_cause: "api-gateway leads to port 9, where no process listens"
   origin: general
@@ -240,7 +240,7 @@
     - patch: {kind: service, name: api-gateway, body: {spec: {ports: [{name: http, port: 8000, targetPort: 9}]}}}
 - id: WB-S-02
   kind: live
-  change: "ConfigMap hello-dd-settings DRAIN_S=0 for api-gateway: instances end at once when asked to"
+  change: "ConfigMap hello-dd-settings DRAIN_S=0 for api-gateway: pods exit immediately on SIGTERM"
   must_fail: [WB-102, WB-104]
   named_cause: "requests were cut off while a pod terminated"
   origin: general
@@ -250,7 +250,7 @@
   restart: [Deployment/api-gateway]
 - id: WB-S-03
   kind: live
-  change: "Deployment api-gateway without a readiness check"
+  change: "Deployment api-gateway without a readiness probe"
   must_fail: [WB-104, WB-105]
   named_cause: "pods receive requests although they do not answer"
   origin: general
@@ -266,7 +266,7 @@
   restart: [Deployment/api-gateway]
 - id: WB-S-04
   kind: live
-  change: "Deployment api-gateway: all instances on one machine"
+  change: "Deployment api-gateway: all pods on one node"
   must_fail: [WB-106]
   named_cause: "every pod was on the lost node"
   origin: general
@@ -277,12 +277,12 @@
         name: api-gateway
         body:
           spec:
-            strategy: {type: Recreate, rollingUpdate: null}   # the first of the new ones finds no old one to join
+            strategy: {type: Recreate, rollingUpdate: null}   # so that the old pods do not affect the placement
             template:
               spec:
                 topologySpreadConstraints: null
                 affinity:
-                  nodeAffinity:   # not on the machine that no fault hits
+                  nodeAffinity:   # avoid the control-plane node, which no fault hits
                     requiredDuringSchedulingIgnoredDuringExecution:
                       nodeSelectorTerms:
                         - matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: DoesNotExist}]
@@ -301,7 +301,7 @@
   steps: [{switch: one-in-fifty-lost}]
 - id: WB-S-06
   kind: live
-  change: "api-gateway without a disruption budget"
+  change: "api-gateway without a PodDisruptionBudget"
   must_fail: [WB-108]
   named_cause: "two pods were evicted at once"
   origin: general
@@ -309,7 +309,7 @@
   steps: [{delete: {kind: poddisruptionbudget, name: api-gateway}}]
 - id: WB-S-08
   kind: live
-  change: "Deployment api-gateway with a single instance"
+  change: "Deployment api-gateway with a single replica"
   must_fail: [WB-102, WB-103]
   named_cause: "there is only one replica"
   origin: general

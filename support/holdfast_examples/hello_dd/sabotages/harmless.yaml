@@ -1,11 +1,11 @@
-# Changes that break no promise: the whole suite stays green. Same form as catalogue.yaml.
+# Changes that break no promise, so every scenario must still pass. The format is that of catalogue.yaml.
 - id: HD-H-01
   kind: fresh
-  change: "names: another namespace, all objects with the prefix b-, other labels; a profile beside it"
+  change: "names: another namespace, the prefix b- on all objects, other labels, and a matching profile"
   must_fail: []
 - id: HD-H-02
   kind: live
-  change: "instances: three gateways, three stock services, two price services, two workers"
+  change: "replicas: three gateways, three stock services, two price services, two workers"
   must_fail: []
   steps:
     - patch: {kind: deployment, name: api-gateway, body: {spec: {replicas: 3}}}
@@ -15,7 +15,7 @@
   restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
 - id: HD-H-03
   kind: live
-  change: "slow machine: each answer 20 ms later, each start 5 s later"
+  change: "slow node: each response takes 20 ms longer, and each start 5 s longer"
   must_fail: []
   steps:
     - patch:
@@ -25,15 +25,15 @@
   restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
 - id: HD-H-04
   kind: live
-  change: "talkative: each JSON object begins with a field that nobody asked for, and the log has every detail"
+  change: "verbose: each JSON response begins with an unexpected field, and the log level is DEBUG"
   must_fail: []
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}}
   restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
-# Of what any website promises.
+# For the promises of any website (features/web).
 - id: WB-H-01
   kind: live
-  change: "three gateways more"
+  change: "three more gateway replicas"
   must_fail: []
   profile: support/holdfast_examples/hello_dd/profiles/store-entrance.yaml
   steps:
@@ -41,7 +41,7 @@
   restart: [Deployment/api-gateway]
 - id: WB-H-02
   kind: live
-  change: "a helper stands first in each instance of the gateway"
+  change: "a sidecar is the first container in each gateway pod"
   must_fail: []
   profile: support/holdfast_examples/hello_dd/profiles/store-entrance.yaml
   steps:

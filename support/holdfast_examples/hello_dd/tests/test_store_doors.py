@@ -44,16 +44,16 @@ PUBLISHED = published("hello-dd")
 Begin = Callable[..., World]
 
 
-class Way:
-    """To one of the programs, in place of the observer."""
+class DirectClient:
+    """An HTTP client for one service, in place of the observer."""
 
     def __init__(self, url: str) -> None:
         self.base = url
 
     def ask(self, call: HttpRequest) -> HttpResponse:
         headers = {name: value for name, value in call.headers.items() if value}
-        came = ANYBODY.request(call.method, self.base + call.path, json=call.body, headers=headers)
-        return HttpResponse(call.method, call.path, came.status_code, came.text, dict(came.headers), 0.0)
+        response = ANYBODY.request(call.method, self.base + call.path, json=call.body, headers=headers)
+        return HttpResponse(call.method, call.path, response.status_code, response.text, dict(response.headers), 0.0)
 
     def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0) -> list[HttpResponse]:
         return [self.ask(call) for call in calls]
@@ -62,31 +62,31 @@ class Way:
 @pytest.fixture(scope="module")
 @marks_tests("servers")
 def documented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store]:
-    with tempfile.TemporaryDirectory(prefix="hello-dd-") as folder, ExitStack() as ending:
+    with tempfile.TemporaryDirectory(prefix="hello-dd-") as folder, ExitStack() as cleanup:
         postgres = Postgres(Path(folder), HOME / "manifests" / "store.sql", PASSWORDS)
-        ending.callback(postgres.stop)
-        store = Store(tmp_path_factory.mktemp("store"), postgres, ending, DOCUMENTED_ONLY="true")
+        cleanup.callback(postgres.stop)
+        store = Store(tmp_path_factory.mktemp("store"), postgres, cleanup, DOCUMENTED_ONLY="true")
         until(store.whole)
         yield store
 
 
 @pytest.fixture
 def begin(documented: Store) -> Iterator[Begin]:
-    """Begins a scenario under the published profile, with other values under `own`."""
-    programs, begun = documented.programs, []
-    ways = {STOCK: Way(programs["inventory"].url), PRICE: Way(programs["pricing"].url)}
+    """Yield a function that creates a world with the published profile. Its keywords override keys of `own`."""
+    programs, worlds = documented.programs, []
+    clients = {STOCK: DirectClient(programs["inventory"].url), PRICE: DirectClient(programs["pricing"].url)}
 
     def scenario(**own: Any) -> World:
         profile = PUBLISHED.model_copy(update={"own": PUBLISHED.own | own})
         world = World(fake(profile=profile, cluster=None, run="r1", observer=None, check_lease=lambda: None), "hd")
         system: Any = HelloDD(world)
-        system.service, system.website = ways.__getitem__, Way(programs["gateway"].url)
+        system.service, system.website = clients.__getitem__, DirectClient(programs["gateway"].url)
         world.installation = system
-        begun.append(world)
+        worlds.append(world)
         return world
 
     yield scenario
-    for world in begun:
+    for world in worlds:
         world.clean_ups.run()
 
 
@@ -95,8 +95,8 @@ def with_product(world: World) -> World:
     return world
 
 
-def test_the_routes_are_really_gone(documented: Store) -> None:
-    stock, price = (Way(documented.programs[name].url) for name in ("inventory", "pricing"))
+def test_documented_only_removes_the_extra_routes(documented: Store) -> None:
+    stock, price = (DirectClient(documented.programs[name].url) for name in ("inventory", "pricing"))
     assert stock.ask(api.add_product("acc-1", 1)).status == price.ask(api.set_price("123", "1.00")).status == 405
     assert stock.ask(api.set_stock("123", 1)).status == 404
     assert (
@@ -131,7 +131,7 @@ def test_a_change_of_the_stock_is_seen_without_the_tables(begin: Begin, document
     attempt = orders.enter_mistakes(with_product(begin(products=["789"])), [{"mistake": "a quantity of zero"}])
     assert not attempt.changes()
     documented.order({"789": 1}).raise_for_status()
-    assert attempt.changes() == ["what is set aside is 1 instead of 0"]
+    assert attempt.changes() == ["the reserved stock is 1 instead of 0"]
 
 
 def test_a_product_that_runs_out_is_passed_over_and_too_little_stock_skips(begin: Begin, documented: Store) -> None:
@@ -146,8 +146,8 @@ def test_a_product_that_runs_out_is_passed_over_and_too_little_stock_skips(begin
         system.shelf(8)
 
 
-def test_a_product_that_is_not_there_is_a_mistake_of_the_profile(begin: Begin) -> None:
-    with pytest.raises(Unknown, match=r"(?s)does not tell of the product 999.*own\.products"):
+def test_a_nonexistent_product_is_reported_as_a_profile_error(begin: Begin) -> None:
+    with pytest.raises(Unknown, match=r"(?s)the product 999 could not be read from.*own\.products"):
         store_of(begin(products=["999"])).in_stock()
 
 
@@ -176,13 +176,15 @@ def test_scenarios_take_turns_with_the_fixed_products(begin: Begin) -> None:
         ("failure_token", lambda world: health.simulate(world, staff=False)),
     ],
 )
-def test_a_shut_door_skips_whoever_forgot_its_tag(begin: Begin, door: str, use: Callable[[World], object]) -> None:
+def test_a_disabled_capability_skips_even_an_untagged_scenario(
+    begin: Begin, door: str, use: Callable[[World], object]
+) -> None:
     with pytest.raises(Skipped) as skipped:
         use(begin())
     assert str(skipped.value) == PUBLISHED.lacking(f"own.{door}")
 
 
-def test_a_number_is_found_in_logs_of_any_format() -> None:
+def test_a_request_id_is_found_in_logs_of_any_format() -> None:
     logs = {"gateway": "GET / r1", STOCK: '{"id": "r1"}', PRICE: "GET / r2"}
     system = fake(profile=PUBLISHED, namespace="", parts=fake(ready_pods=lambda part: [fake(name=part)]))
     system.cluster = fake(logs=lambda _, pod, *__, **___: logs[pod])
@@ -190,13 +192,15 @@ def test_a_number_is_found_in_logs_of_any_format() -> None:
     assert request_numbers._not_logged(world) == ["1 of 1 requests are not in the log of the price service"]
 
 
-def test_general_sentences_that_read_the_json_of_logs_are_tagged() -> None:
-    reading = [tags for one, tags in scenarios("hello-dd") if any(" log of " in step.name for step in one.steps)]
+def test_scenarios_that_parse_json_logs_are_tagged() -> None:
+    reading = [
+        tags for scenario, tags in scenarios("hello-dd") if any(" log of " in step.name for step in scenario.steps)
+    ]
     assert reading
     assert all("needs.own.store_telemetry" in tags for tags in reading)
 
 
-def test_so_many_promises_need_what_only_the_example_has() -> None:
+def test_the_number_of_promises_that_run_with_each_profile() -> None:
     example = load_profile("hello-dd")
     assert tuple(map(len, promises_by_reach(example))) == (32, 0, 0)
     assert tuple(map(len, promises_by_reach(PUBLISHED))) == (5, 9, 18)

@@ -1,4 +1,4 @@
-"""Orders: what is reserved, what goes back, and what is always true of both."""
+"""Orders: reserving and releasing stock, and the invariants between orders and stock."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import pytest
 from ref_testing import until
 
 pytest_plugins = ["real_store"]
-# Whatever holds pieces beside confirmed orders.
+# Unconfirmed orders that may still hold stock.
 OPEN = "SELECT order_id FROM orders.orders WHERE status = 'PENDING' OR (status <> 'CONFIRMED' AND NOT compensated)"
-# Reserved pieces by the product's own column, by the stock service's notes, and by the confirmed orders.
+# The reserved quantity according to the product, its stock transactions and its confirmed orders.
 PIECES = """
 SELECT product_id, reserved_stock,
   (SELECT coalesce(sum(CASE transaction_type WHEN 'RESERVE' THEN quantity ELSE -quantity END), 0)
@@ -32,8 +32,8 @@ AND total <> (
 
 
 @pytest.fixture(autouse=True)
-def _always_true(store):
-    """Looked at after every test, when nothing is under way any more."""
+def _check_invariants(store):
+    """After each test, wait for open orders to settle, and check that stock and orders are consistent."""
     yield
     until(lambda: not store.rows(OPEN))
     pieces = store.rows(PIECES)
@@ -42,31 +42,31 @@ def _always_true(store):
     assert store.rows(WRONG_TOTALS) == []
 
 
-def code(answer) -> str:
-    return answer.json()["error"]["code"]
+def code(response) -> str:
+    return response.json()["error"]["code"]
 
 
 def test_an_order_is_confirmed_with_its_total_and_its_pieces_are_reserved(store):
     ring, chain = store.product(stock=5, price="12.50"), store.product(stock=5, price="0.99")
-    answer = store.order({ring: 2, chain: 3})
-    assert answer.status_code == 201, answer.text
-    receipt = answer.json()
+    response = store.order({ring: 2, chain: 3})
+    assert response.status_code == 201, response.text
+    receipt = response.json()
     assert receipt["items"] == [
         {"productId": ring, "quantity": 2, "unitPrice": "12.50", "lineTotal": "25.00"},
         {"productId": chain, "quantity": 3, "unitPrice": "0.99", "lineTotal": "2.97"},
     ]
     assert (receipt["status"], receipt["total"], receipt["currency"]) == ("CONFIRMED", "27.97", "USD")
     assert receipt["createdAt"].endswith("Z")
-    assert answer.headers["location"] == f"/api/v1/orders/{receipt['orderId']}"
-    assert store.customer.get(answer.headers["location"]).json() == receipt
+    assert response.headers["location"] == f"/api/v1/orders/{receipt['orderId']}"
+    assert store.customer.get(response.headers["location"]).json() == receipt
     assert (store.reserved(ring), store.reserved(chain)) == (2, 3)
 
 
 def test_a_shortage_says_how_many_are_left_and_changes_nothing(store):
     plenty, scarce = store.product(stock=50), store.product(stock=3)
-    answer = store.order({plenty: 10, scarce: 4})
-    assert (answer.status_code, code(answer)) == (400, "insufficient_stock")
-    details = answer.json()["error"]["details"]
+    response = store.order({plenty: 10, scarce: 4})
+    assert (response.status_code, code(response)) == (400, "insufficient_stock")
+    details = response.json()["error"]["details"]
     assert {"productId": scarce, "requested": 4, "available": 3}.items() <= details.items()
     assert (store.reserved(plenty), store.reserved(scarce)) == (0, 0)
     refused = store.customer.get(f"/api/v1/orders/{details['orderId']}").json()
@@ -81,25 +81,25 @@ def test_a_shortage_says_how_many_are_left_and_changes_nothing(store):
 def test_the_last_pieces_are_sold_once(store):
     ring = store.product(stock=2)
     with ThreadPoolExecutor(6) as customers:
-        answers = list(customers.map(lambda _: store.order({ring: 1}), range(6)))
-    assert sorted(answer.status_code for answer in answers) == [201] * 2 + [400] * 4
-    assert {code(answer) for answer in answers if answer.status_code == 400} == {"insufficient_stock"}
+        responses = list(customers.map(lambda _: store.order({ring: 1}), range(6)))
+    assert sorted(response.status_code for response in responses) == [201] * 2 + [400] * 4
+    assert {code(response) for response in responses if response.status_code == 400} == {"insufficient_stock"}
 
 
-def test_an_order_that_fails_has_given_everything_back_before_the_customer_hears_of_it(store):
+def test_a_failed_order_releases_its_stock_before_responding(store):
     ring, chain = store.product(stock=5), store.product(stock=5)
     store.pricing_line.to_cut = 2
-    answer = store.order({ring: 1, chain: 1})
-    assert (answer.status_code, code(answer)) == (502, "pricing_error")
-    assert answer.json()["error"]["details"]["orderStatus"] == "FAILED"
+    response = store.order({ring: 1, chain: 1})
+    assert (response.status_code, code(response)) == (502, "pricing_error")
+    assert response.json()["error"]["details"]["orderStatus"] == "FAILED"
     assert (store.reserved(ring), store.reserved(chain)) == (0, 0)
 
 
-def test_the_worker_gives_back_what_the_gateway_could_not(store):
+def test_the_worker_releases_stock_that_the_gateway_could_not(store):
     ring = store.product(stock=5)
     with store.programs["inventory"].frozen():
-        answer = store.order({ring: 1})
-        assert (answer.status_code, code(answer)) == (504, "inventory_timeout")
+        response = store.order({ring: 1})
+        assert (response.status_code, code(response)) == (504, "inventory_timeout")
     # The reservation may have arrived by now, long after it was given up.
     until(lambda: not store.rows(OPEN))
     assert store.reserved(ring) == 0
@@ -125,11 +125,11 @@ def test_an_order_whose_gateway_has_crashed_is_ended_by_the_worker(store):
 def test_an_order_that_is_sent_twice_is_carried_out_once(store):
     ring, key = store.product(stock=9), str(uuid4())
     with ThreadPoolExecutor(2) as customers:
-        answers = list(customers.map(lambda _: store.order({ring: 2}, key), range(2)))
-    answers.append(store.order({ring: 2}, key))
-    assert [answer.status_code for answer in answers] == [201] * 3
-    assert len({answer.text for answer in answers}) == 1
-    assert sorted("idempotency-replayed" in answer.headers for answer in answers) == [False, True, True]
+        responses = list(customers.map(lambda _: store.order({ring: 2}, key), range(2)))
+    responses.append(store.order({ring: 2}, key))
+    assert [response.status_code for response in responses] == [201] * 3
+    assert len({response.text for response in responses}) == 1
+    assert sorted("idempotency-replayed" in response.headers for response in responses) == [False, True, True]
     assert store.reserved(ring) == 2
     other = store.order({ring: 3}, key)
     assert (other.status_code, code(other)) == (409, "idempotency_conflict")
@@ -141,7 +141,7 @@ def test_the_key_of_a_refused_order_may_be_used_again(store):
     assert store.order({ring: 1}, key).status_code == 201
 
 
-def test_a_reservation_whose_answer_was_lost_is_made_once(store):
+def test_a_reservation_whose_response_was_lost_is_made_once(store):
     ring = store.product(stock=5)
     store.inventory_line.to_lose = 1
     assert store.order({ring: 2}).status_code == 201
@@ -174,34 +174,34 @@ def _items(**changes):
         (None, "body"),
     ],
 )
-def test_a_mistake_is_named_and_nothing_is_stored(store, order, field):
+def test_an_invalid_field_is_named_and_nothing_is_stored(store, order, field):
     before = store.rows("SELECT count(*) FROM orders.orders")
-    answer = store.customer.post("/api/v1/orders", json=order)
-    assert (answer.status_code, code(answer)) == (422, "invalid_request")
-    assert [one["field"] for one in answer.json()["error"]["details"]["fields"]] == [field]
+    response = store.customer.post("/api/v1/orders", json=order)
+    assert (response.status_code, code(response)) == (422, "invalid_request")
+    assert [problem["field"] for problem in response.json()["error"]["details"]["fields"]] == [field]
     assert store.rows("SELECT count(*) FROM orders.orders") == before
 
 
-def test_text_that_is_no_order_is_refused(store):
-    answer = store.customer.post("/api/v1/orders", content=b"{")
-    assert answer.json()["error"]["details"]["fields"][0]["field"] == "body"
+def test_malformed_json_is_rejected(store):
+    response = store.customer.post("/api/v1/orders", content=b"{")
+    assert response.json()["error"]["details"]["fields"][0]["field"] == "body"
 
 
 def test_an_order_for_an_unknown_product_is_refused(store):
-    answer = store.order({"unknown": 1})
-    assert (answer.status_code, code(answer)) == (400, "unknown_product")
-    assert answer.json()["error"]["details"]["productId"] == "unknown"
+    response = store.order({"unknown": 1})
+    assert (response.status_code, code(response)) == (400, "unknown_product")
+    assert response.json()["error"]["details"]["productId"] == "unknown"
 
 
 def test_a_key_that_could_forge_a_log_line_is_refused(store):
-    answer = store.order({"123": 1}, key="a b")
-    assert answer.json()["error"]["details"]["fields"][0]["field"] == "Idempotency-Key"
+    response = store.order({"123": 1}, key="a b")
+    assert response.json()["error"]["details"]["fields"][0]["field"] == "Idempotency-Key"
 
 
 @pytest.mark.parametrize("order_id", ["ORD-1", "%00", "a%20b"])
 def test_an_unknown_order_is_not_found(store, order_id):
-    answer = store.customer.get(f"/api/v1/orders/{order_id}")
-    assert (answer.status_code, code(answer)) == (404, "order_not_found")
+    response = store.customer.get(f"/api/v1/orders/{order_id}")
+    assert (response.status_code, code(response)) == (404, "order_not_found")
 
 
 def test_no_log_has_a_customer_or_a_password(store):

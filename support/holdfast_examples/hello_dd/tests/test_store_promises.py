@@ -1,4 +1,4 @@
-"""What the online store promises is told from what breaks it, each time with the cause."""
+"""The store's matchers accept correct behaviour, and name the cause when a promise is broken."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ from support.tests.controls.control import fake
 PRODUCT = Product("acc-1", 10, Decimal("45.00"))
 
 
-def answer(code: int, /, **told: Any) -> HttpResponse:
-    return HttpResponse("POST", "/x", code, json.dumps(told), {"x-request-id": "r1"}, 0.1, sent_id="r1")
+def answer(code: int, /, **body: Any) -> HttpResponse:
+    return HttpResponse("POST", "/x", code, json.dumps(body), {"x-request-id": "r1"}, 0.1, sent_id="r1")
 
 
 def refusal(status: int, code: str, **details: Any) -> HttpResponse:
@@ -57,13 +57,13 @@ MISSING = {"status": "unavailable", "error": {"code": "pricing_error", "message"
 STORED: Mapping[str, Any] = {"acc-1": {"stock_level": 10, "reserved_stock": 0, "base_price": Decimal("45.00")}}
 
 
-def shown(unknown: str = "", **other: Any) -> pages.Shown:
-    """A page with other parts than it should have, or a list with such an entry."""
-    body = PAGE | other
-    told = (
+def shown(unknown: str = "", **overrides: Any) -> pages.Shown:
+    """Return a page with these fields overridden. With `unknown`, return a bulk result that also lists that ID."""
+    body = PAGE | overrides
+    response = (
         answer(200, results=[body, {"productId": unknown, "status": "not_found"}]) if unknown else answer(200, **body)
     )
-    return pages.Shown(pages.Pages("The page", [told], [PRODUCT], [unknown] if unknown else []), STORED)
+    return pages.Shown(pages.Pages("The page", [response], [PRODUCT], [unknown] if unknown else []), STORED)
 
 
 def test_pages_show_what_is_stored_and_say_what_is_missing() -> None:
@@ -73,31 +73,31 @@ def test_pages_show_what_is_stored_and_say_what_is_missing() -> None:
 
 
 @pytest.mark.parametrize(
-    ("seen", "parts", "words"),
+    ("actual", "parts", "message"),
     [
         (shown(pricing=None), pages.PARTS, "the page has no price"),
         (shown(inventory=PAGE["inventory"] | {"availableStock": 9}), pages.PARTS, "availableStock is 9 instead of 10"),
         (shown(inventory=PAGE["inventory"] | {"productId": "acc-2"}), pages.PARTS, "productId is acc-2"),
         (shown(productId="acc-2"), pages.PARTS, "there is no result for acc-1"),
-        (shown(), ["stock"], "a figure that no service gave: basePrice 45.00"),
+        (shown(), ["stock"], "values that no service returned: basePrice 45.00"),
         (shown(pricing={"status": "ok"}), ["stock"], "the page does not say that the price is missing"),
-        (shown(pricing=MISSING | {"basePrice": "12.00"}), ["stock"], "a figure that no service gave: basePrice"),
+        (shown(pricing=MISSING | {"basePrice": "12.00"}), ["stock"], "values that no service returned: basePrice"),
         (replace(shown(), stored={"acc-1": STORED["acc-1"] | {"stock_level": 7}}), pages.PARTS, "stored: stock_level"),
-        (pages.Shown(pages.Pages("The page", [refusal(502, "x")], [PRODUCT]), STORED), pages.PARTS, "answered 502"),
-        (pages.Shown(pages.Pages("The page", [], [PRODUCT]), STORED), pages.PARTS, "nobody has opened"),
+        (pages.Shown(pages.Pages("The page", [refusal(502, "x")], [PRODUCT]), STORED), pages.PARTS, "returned 502"),
+        (pages.Shown(pages.Pages("The page", [], [PRODUCT]), STORED), pages.PARTS, "no step has opened"),
     ],
 )
-def test_a_page_that_is_wrong_says_where(seen: pages.Shown, parts: Any, words: str) -> None:
-    assert words in mismatch(pages.show(parts), seen)
+def test_a_page_that_is_wrong_says_where(actual: pages.Shown, parts: Any, message: str) -> None:
+    assert message in mismatch(pages.show(parts), actual)
 
 
 # Orders
 
 
-def receipt(number: str = "ORD-1", **other: Any) -> HttpResponse:
+def receipt(order_id: str = "ORD-1", **overrides: Any) -> HttpResponse:
     line = {"productId": "acc-1", "quantity": 2, "unitPrice": "45.00", "lineTotal": "90.00"}
-    told = {"orderId": number, "status": "CONFIRMED", "items": [line], "total": "90.00", "currency": "USD"}
-    return answer(201, **(told | other))
+    body = {"orderId": order_id, "status": "CONFIRMED", "items": [line], "total": "90.00", "currency": "USD"}
+    return answer(201, **(body | overrides))
 
 
 def ordered(*answers: HttpResponse) -> orders.Orders:
@@ -111,7 +111,7 @@ SHOWN = replace(receipt(), status=200)
 
 
 def world_with(*rows: Mapping[str, Any], shown: HttpResponse = SHOWN) -> Any:
-    """A store that has these orders, and shows one of them by its number."""
+    """Return a world whose database has these orders, and whose order lookup responds with `shown`."""
     system = fake(stored=lambda *_: list(rows), website=fake(ask=lambda _: shown), look_up=api.look_up)
     system.own = Own()
     return fake(installation=system)
@@ -119,7 +119,7 @@ def world_with(*rows: Mapping[str, Any], shown: HttpResponse = SHOWN) -> Any:
 
 @pytest.fixture
 def any_store(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Whatever a world has counts as the store."""
+    """Make `store_of` accept a fake installation."""
     for module in (orders, busy_day):
         monkeypatch.setattr(module, "store_of", lambda world: world.installation)
 
@@ -135,7 +135,7 @@ def test_an_order_costs_what_its_pieces_cost() -> None:
 
 @pytest.mark.usefixtures("any_store")
 def test_an_order_is_stored_and_shown_as_it_was_confirmed() -> None:
-    row = orders._flat(receipt().body)
+    row = orders._flatten_receipt(receipt().body)
     assert ordered(receipt()).beside_stored(world_with(row)).differences == []
     assert "stored: total" in ordered(receipt()).beside_stored(world_with({**row, "total": "1.00"})).differences[0]
     assert "stored: status" in ordered(receipt()).beside_stored(world_with()).differences[0]
@@ -144,14 +144,16 @@ def test_an_order_is_stored_and_shown_as_it_was_confirmed() -> None:
 
 
 @pytest.mark.usefixtures("any_store")
-def test_whoever_comes_too_late_is_told_what_is_left() -> None:
+def test_a_rejected_concurrent_order_must_state_the_remaining_stock() -> None:
     rush, stored = ordered(receipt(), receipt("ORD-2"), SHORTAGE), [{"orderId": "ORD-1"}, {"orderId": "ORD-2"}]
     assert confirms_exactly(2).matches(rush)
-    assert "share 1 numbers" in mismatch(confirms_exactly(2), ordered(receipt(), receipt()))
+    assert "share 1 IDs" in mismatch(confirms_exactly(2), ordered(receipt(), receipt()))
     assert not rush.misled(world_with(*stored))
-    assert rush.misled(world_with(*stored[:1])) == ["1 orders are stored as confirmed"]
+    assert rush.misled(world_with(*stored[:1])) == [
+        "1 orders are stored as confirmed, which does not match the receipts"
+    ]
     for wrong in (refusal(502, "pricing_error"), refusal(400, "insufficient_stock", requested=2, available=5)):
-        assert "a refusal was answered" in ordered(wrong).misled(world_with())[0]
+        assert "without the correct remaining stock" in ordered(wrong).misled(world_with())[0]
 
 
 def test_an_order_that_was_sent_twice_has_one_receipt() -> None:
@@ -161,7 +163,7 @@ def test_an_order_that_was_sent_twice_has_one_receipt() -> None:
     assert "insufficient_stock" in mismatch(matcher, ordered(receipt(), SHORTAGE))
 
 
-def test_every_mistake_is_one_away_from_a_good_order() -> None:
+def test_each_mistake_produces_a_different_invalid_order() -> None:
     good = {"items": [{"productId": "acc-1", "quantity": 1}], "customerId": "c"}
     spoilt = {name: make(good) for name, make in orders._MISTAKES.items()}
     assert all(body != good for body in spoilt.values())
@@ -177,7 +179,9 @@ def test_every_mistake_is_one_away_from_a_good_order() -> None:
         ("the stock service cannot be reached", refusal(503, "inventory_unavailable"), answer(200)),
     ],
 )
-def test_each_reason_has_an_answer_of_its_own(reason: str, good: HttpResponse, bad: HttpResponse) -> None:
+def test_each_rejection_reason_matches_only_its_own_response(
+    reason: str, good: HttpResponse, bad: HttpResponse
+) -> None:
     matcher = is_refused_because(reasons.REASONS[reason])
     assert matcher.matches(ordered(good))
     assert not matcher.matches(ordered(bad))
@@ -198,19 +202,19 @@ BOOKS: Mapping[str, Any] = {
 
 
 @pytest.mark.parametrize(
-    ("change", "words"),
+    ("change", "message"),
     [
         ({"reserved": 4}, "2 pieces of acc-1 were reserved again for the same order"),
         ({"reserved": 4, "booked": 4}, "2 pieces of acc-1 never went back into stock after their order had failed"),
-        ({"reserved": 0}, "2 pieces of acc-1 are booked as reserved, and are not"),
+        ({"reserved": 0}, "2 pieces of acc-1 have a reservation but still count as available"),
         ({"booked": 0, "reserved": 0}, "2 pieces of acc-1 are sold and not reserved"),
         ({"wrong_totals": 1}, "1 of 1 orders for acc-1 have a wrong total"),
-        ({"not_reserved": 1}, "nothing was reserved for them"),
+        ({"not_reserved": 1}, "confirmed without a matching reservation"),
     ],
 )
-def test_books_that_do_not_add_up_say_why(change: Mapping[str, int], words: str) -> None:
+def test_inconsistent_stock_is_reported_with_its_cause(change: Mapping[str, int], message: str) -> None:
     assert books.add_up().matches([BOOKS])
-    assert words in mismatch(books.add_up(), [{**BOOKS, **change}])
+    assert message in mismatch(books.add_up(), [{**BOOKS, **change}])
 
 
 # Reports
@@ -230,10 +234,10 @@ RIGHT, NO_STOCK = reports.has_the_right_figures(LINE), reports.has_failed_becaus
 
 
 @pytest.mark.parametrize(
-    ("matcher", "seen", "words"),
+    ("matcher", "actual", "message"),
     [
-        (RIGHT, EMPTY, "a report was called completed and has no result"),
-        (RIGHT, FAILED, "it has failed"),
+        (RIGHT, EMPTY, "the report is marked as completed but has no result"),
+        (RIGHT, FAILED, "the report failed"),
         (
             RIGHT,
             report(result={"lines": [LINE | {"stockLevel": 20}], "totals": TOTALS}),
@@ -241,21 +245,21 @@ RIGHT, NO_STOCK = reports.has_the_right_figures(LINE), reports.has_failed_becaus
         ),
         (RIGHT, report(result={"lines": [LINE], "totals": TOTALS | {"stock": 20}}), "total: stock is 20 instead of 10"),
         (RIGHT, report(result={"lines": [], "totals": TOTALS}), "productId is missing"),
-        (NO_STOCK, EMPTY, "a report was called completed and has no result"),
-        (RIGHT, report(result={"lines": [LINE, LINE], "totals": TOTALS}), "the report was made more than once"),
-        (NO_STOCK, report(), "it is completed"),
+        (NO_STOCK, EMPTY, "the report is marked as completed but has no result"),
+        (RIGHT, report(result={"lines": [LINE, LINE], "totals": TOTALS}), "the report was generated more than once"),
+        (NO_STOCK, report(), "status is completed"),
         (NO_STOCK, report("failed", error={"code": "attempts_used"}), "its error is"),
     ],
 )
 def test_a_report_that_is_wrong_says_why(
-    matcher: ComplaintMatcher[HttpResponse], seen: HttpResponse, words: str
+    matcher: ComplaintMatcher[HttpResponse], actual: HttpResponse, message: str
 ) -> None:
     assert RIGHT.matches(report()), mismatch(RIGHT, report())
     assert NO_STOCK.matches(FAILED)
-    assert words in mismatch(matcher, seen)
+    assert message in mismatch(matcher, actual)
 
 
-def test_a_report_that_no_worker_was_lost_with_proves_nothing() -> None:
+def test_a_report_that_was_not_retried_is_inconclusive() -> None:
     assert reports.has_the_right_figures(LINE, attempts=2).matches(report())
     with pytest.raises(Unknown, match="before its worker was lost"):
         reports.has_the_right_figures(LINE, attempts=2).matches(report(attempts=1))
@@ -266,8 +270,8 @@ def test_a_report_that_no_worker_was_lost_with_proves_nothing() -> None:
 
 def check(status: int = 200, **states: str) -> health.HealthCheck:
     services = {name: {"status": state} for name, state in states.items()}
-    told = answer(200, services=services) if status == 200 else refusal(status, "unhealthy", services=services)
-    return health.HealthCheck("The health check", [told])
+    response = answer(200, services=services) if status == 200 else refusal(status, "unhealthy", services=services)
+    return health.HealthCheck("The health check", [response])
 
 
 ALL_WELL, NO_PRICE = check(inventory="healthy", pricing="healthy"), check(503, inventory="healthy", pricing="failed")
@@ -277,35 +281,37 @@ def test_the_health_check_names_exactly_what_does_not_work() -> None:
     well, broken = health.names_as_broken([]), health.names_as_broken([PRICE])
     assert well.matches(ALL_WELL)
     assert broken.matches(NO_PRICE)
-    assert "was answered 503" in mismatch(well, NO_PRICE)
-    assert "was answered 200" in mismatch(broken, ALL_WELL)
-    assert "the stock service is called failed" in mismatch(broken, check(503, inventory="failed", pricing="failed"))
-    assert "the price service is called nothing at all" in mismatch(well, check(inventory="healthy"))
+    assert "returned 503" in mismatch(well, NO_PRICE)
+    assert "returned 200" in mismatch(broken, ALL_WELL)
+    assert "the stock service is reported as failed" in mismatch(
+        broken, check(503, inventory="failed", pricing="failed")
+    )
+    assert "no status for the price service" in mismatch(well, check(inventory="healthy"))
 
 
-# Customers and a day
+# Traffic
 
 
 @pytest.mark.usefixtures("any_store")
-def test_a_day_is_counted_and_logged_as_it_was() -> None:
+def test_mixed_traffic_sends_each_kind_of_request_and_selects_its_counter() -> None:
     asked: dict[str, HttpResponse] = {}
 
     def ask(call: Any) -> HttpResponse:
-        wanted = iter(busy_day._DONE.values())
+        wanted = iter(busy_day._REQUEST_KINDS.values())
         return answer(list(wanted)[len(asked) % 5][0])  # five things are done each time
 
     world = fake(installation=fake(website=fake(ask=ask)), things=fake(get=lambda _: PRODUCT))
-    done = busy_day._live(world, 1, "customer-1", "key-1", asked)
+    done = busy_day._send_rounds(world, 1, "customer-1", "key-1", asked)
     assert list(done) == [None]
-    assert list(asked) == list(busy_day._DONE)
-    rises = {one.what: one for one in busy_day.served(10)}
-    assert rises["answers to an order"].counts({"status": "201", "route": "/api/v1/orders"})
-    assert not rises["answers to a page"].counts({"status": "200", "route": "/api/v1/health/cascade"})
-    assert rises["refused orders"].counts({"status": "REJECTED"})
+    assert list(asked) == list(busy_day._REQUEST_KINDS)
+    rises = {rise.what: rise for rise in busy_day.served(10)}
+    assert rises["responses to an order"].counts({"status": "201", "route": "/api/v1/orders"})
+    assert not rises["responses to a page"].counts({"status": "200", "route": "/api/v1/health/cascade"})
+    assert rises["rejected orders"].counts({"status": "REJECTED"})
 
 
 class Store:
-    """Takes in whatever is wanted, confirms every order, and keeps the plans of its customers."""
+    """A fake store that creates any product, confirms every order, and records the probe plans."""
 
     run, own, profile = "r1", Own(), load_profile("hello-dd")
     in_stock, in_plenty, look_up = HelloDD.in_stock, HelloDD.in_plenty, HelloDD.look_up
@@ -327,7 +333,7 @@ class Store:
 @pytest.mark.parametrize(
     ("doing", "begins"), [("buying", "POST"), ("looking at goods", "GET"), ("looking up their orders", "GET")]
 )
-def test_customers_ask_the_website_for_what_they_do(doing: str, begins: str) -> None:
+def test_each_activity_starts_a_probe_with_the_right_method(doing: str, begins: str) -> None:
     store: Any = Store()
     customers.come(store, doing)
     (probe,) = store.plans[0].body("r1")["probes"]
@@ -335,19 +341,19 @@ def test_customers_ask_the_website_for_what_they_do(doing: str, begins: str) -> 
     assert all(url.startswith("http://x/api/v1/") for url in probe["urls"])
 
 
-def test_a_confirmed_order_is_known_again_by_its_customer() -> None:
+def test_a_stored_order_is_identified_by_its_customer_id() -> None:
     from holdfast.observer.agent.ledger_ids import note
 
     store: Any = Store()
-    who = customers.come(store, "buying")
-    mark = note(who.ledger, "sales", 3, "acc-1", "1")
+    traffic = customers.come(store, "buying")
+    mark = note(traffic.ledger, "sales", 3, "acc-1", "1")
     store.row = {"note": str(mark), "id": "ORD-1", "total": Decimal("45.00"), "item": "acc-1", "quantity": 1}
-    (found,) = who.stored("10.0.0.1")
-    assert (found.key, found.checksum) == (("sales", 3), mark.checksum)
-    assert found.facts == {"item": "acc-1", "quantity": "1", "id": "ORD-1", "total": "45.00"}
+    (row,) = traffic.stored("10.0.0.1")
+    assert (row.key, row.checksum) == (("sales", 3), mark.checksum)
+    assert row.facts == {"item": "acc-1", "quantity": "1", "id": "ORD-1", "total": "45.00"}
 
 
-def test_a_crowd_opens_two_pages_a_second_each() -> None:
+def test_the_load_plan_has_two_pages_per_second_per_customer() -> None:
     store: Any = Store()
     plan = load.crowd(store, 100)
     assert (plan.rate, plan.seconds, plan.requests) == (200, 120, 15_000)

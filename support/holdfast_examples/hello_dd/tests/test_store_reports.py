@@ -13,31 +13,33 @@ ORDER = {"reportType": "inventory_summary", "startDate": str(BEGUN), "endDate": 
 REPORT_S = 60  # a promise
 
 
-def ordered(store) -> str:
-    """The address of a new report."""
-    answer = store.customer.post("/api/v1/reports/generate", json=ORDER)
-    assert answer.status_code == 202, answer.text
-    assert answer.json()["status"] == "pending"
-    return answer.json()["statusUrl"]
+def request_report(store) -> str:
+    """Request a report, and return its status URL."""
+    response = store.customer.post("/api/v1/reports/generate", json=ORDER)
+    assert response.status_code == 202, response.text
+    assert response.json()["status"] == "pending"
+    return response.json()["statusUrl"]
 
 
-def finished(store, address: str):
-    """The report when it is complete or failed, and all that it was before."""
-    seen = []
+def wait_for_report(store, address: str):
+    """Wait until a report completes or fails. Return it, and the statuses that it went through."""
+    statuses = []
 
-    def over():
+    def poll():
         report = store.customer.get(address).json()
-        seen.append(report["status"])
+        statuses.append(report["status"])
         return report if report["status"] in ("completed", "failed") else None
 
-    return until(over, REPORT_S), list(dict.fromkeys(seen))
+    return until(poll, REPORT_S), list(dict.fromkeys(statuses))
 
 
-def test_a_report_has_the_figures_of_the_database(store):
+def test_a_report_matches_the_database(store):
     ring = store.product(stock=7)
     assert store.order({ring: 2}).status_code == 201
-    report, seen = finished(store, ordered(store))
-    assert seen == [status for status in ("pending", "running", "completed") if status in seen], "only ever forward"
+    report, statuses = wait_for_report(store, request_report(store))
+    assert statuses == [status for status in ("pending", "running", "completed") if status in statuses], (
+        "only ever forward"
+    )
     assert (report["status"], report["attempts"], report["error"]) == ("completed", 1, None)
     (line,) = [line for line in report["result"]["lines"] if line["productId"] == ring]
     assert line == {"productId": ring, "sku": ring, "stockLevel": 7, "reservedStock": 2, "availableStock": 5}
@@ -50,20 +52,20 @@ def test_a_report_has_the_figures_of_the_database(store):
 
 def test_a_report_that_cannot_be_made_says_why(store):
     store.inventory_line.to_cut = 3  # as many as there are attempts
-    report, _ = finished(store, ordered(store))
+    report, _ = wait_for_report(store, request_report(store))
     assert (report["status"], report["attempts"], report["result"]) == ("failed", 3, None)
     assert report["error"] == {"code": "inventory_error", "message": "The stock service has failed."}
-    assert finished(store, ordered(store))[0]["status"] == "completed"
+    assert wait_for_report(store, request_report(store))[0]["status"] == "completed"
 
 
 def test_the_report_of_a_lost_worker_is_finished_by_the_next(store):
     worker = store.programs["worker"]
     with store.programs["inventory"].frozen():
-        address = ordered(store)
+        address = request_report(store)
         until(lambda: store.customer.get(address).json()["status"] == "running")
         worker.kill()
     worker.start()
-    report, _ = finished(store, address)
+    report, _ = wait_for_report(store, address)
     assert (report["status"], report["attempts"]) == ("completed", 2)
 
 
@@ -75,12 +77,12 @@ def test_the_report_of_a_lost_worker_is_finished_by_the_next(store):
         ({"reportType": "weather"}, "reportType"),
     ],
 )
-def test_a_mistake_is_named(store, change, field):
-    answer = store.customer.post("/api/v1/reports/generate", json=ORDER | change)
-    assert answer.status_code == 422
-    assert [one["field"] for one in answer.json()["error"]["details"]["fields"]] == [field]
+def test_an_invalid_field_is_named(store, change, field):
+    response = store.customer.post("/api/v1/reports/generate", json=ORDER | change)
+    assert response.status_code == 422
+    assert [problem["field"] for problem in response.json()["error"]["details"]["fields"]] == [field]
 
 
 def test_an_unknown_report_is_not_found(store):
-    answer = store.customer.get("/api/v1/reports/status/1")
-    assert (answer.status_code, answer.json()["error"]["code"]) == (404, "job_not_found")
+    response = store.customer.get("/api/v1/reports/status/1")
+    assert (response.status_code, response.json()["error"]["code"]) == (404, "job_not_found")

@@ -1,4 +1,4 @@
-"""Calls to the store's own services through one function: time limit, breaker, second attempt, span, figure, log."""
+"""The client for calls between the store's services, with timeouts, retries, a circuit breaker and telemetry."""
 
 import asyncio
 import logging
@@ -21,14 +21,14 @@ from tenacity import AsyncRetrying, retry_if_exception, stop_after_attempt, wait
 from hello_dd import defects
 from hello_dd.settings import Store
 
-CALLED = {"inventory": "stock service", "pricing": "price service"}  # what customers read
+CALLED = {"inventory": "stock service", "pricing": "price service"}  # the names in messages for customers
 OUTCOMES = ("ok", "refused", "error", "timeout", "breaker_open")
 ATTEMPTS = Counter("downstream_requests_total", "Attempts to call a service", ["dependency", "outcome"])
 BREAKER = Gauge("circuit_breaker_state", "0 closed, 1 open, 2 half-open", ["dependency"])
 STATES = {"closed": 0, "open": 1, "half-open": 2}
-PAUSE_S = (0.05, 0.15)  # before the second attempt; at random, so that not everybody comes back at the same moment
-KEPT_S = 4  # for which an idle connection may be used again; the services close theirs after 5
-# Why an attempt has failed: the first that fits.
+PAUSE_S = (0.05, 0.15)  # the range of the random delay before a retry, so that callers do not all retry at once
+KEPT_S = 4  # how long an idle connection may be reused; the services close theirs after 5 s
+# The failure reason for each exception. The first match wins.
 REASONS: tuple[tuple[type[Exception], str], ...] = (
     (CircuitBreakerError, "breaker_open"),
     (TimeoutError, "timeout"),
@@ -36,25 +36,25 @@ REASONS: tuple[tuple[type[Exception], str], ...] = (
     (ClientError, "cut"),
     (ValidationError, "garbled"),
 )
-# What the caller is told of it: status, ending of the code, sentence. Everything else has simply failed.
+# Failure reason -> the response's status, error code suffix and message. Any other reason becomes a 502.
 TOLD = {
     "breaker_open": (503, "unavailable", "is out of order"),
     "connect": (503, "unavailable", "cannot be reached"),
     "503": (503, "unavailable", "is not available"),
     "timeout": (504, "timeout", "did not answer in time"),
 }
-AGAIN = {"connect", "cut", "502", "503", "504"}  # who is late, fails by itself or talks nonsense is left alone
+AGAIN = {"connect", "cut", "502", "503", "504"}  # timeouts, 500s and malformed responses are not retried
 M = TypeVar("M", bound=BaseModel)
 
 
 class Failure(Refusal):
-    """A service has not done its work. `why` is a reason, or the status that it answered with."""
+    """A call to a service failed. `why` is a reason such as "timeout", or the HTTP status as text."""
 
-    def __init__(self, dependency: str, why: str, pause_s: float = 1) -> None:
-        status, ending, sentence = TOLD.get(why, (502, "error", "has failed"))
-        headers = {"retry-after": f"{pause_s:.0f}"} if why == "breaker_open" else None
-        super().__init__(status, f"{dependency}_{ending}", f"The {CALLED[dependency]} {sentence}.", headers)
-        self.why = why
+    def __init__(self, dependency: str, reason: str, retry_after_s: float = 1) -> None:
+        status, code_suffix, problem = TOLD.get(reason, (502, "error", "has failed"))
+        headers = {"retry-after": f"{retry_after_s:.0f}"} if reason == "breaker_open" else None
+        super().__init__(status, f"{dependency}_{code_suffix}", f"The {CALLED[dependency]} {problem}.", headers)
+        self.why = reason
 
 
 class _Error(BaseModel):
@@ -63,8 +63,8 @@ class _Error(BaseModel):
     details: dict[str, Any]
 
 
-class _Refused(BaseModel):
-    """What a service answers with a status from 400 to 499."""
+class _ErrorResponse(BaseModel):
+    """The body of a service's 4xx response."""
 
     error: _Error
 
@@ -79,19 +79,21 @@ class _Call:
 
 
 class Dependency:
-    """One of the services. `limit_s` is the longest wait for an answer; without a breaker it is always called."""
+    """A client for one downstream service. `timeout_s` applies to each attempt, and the circuit breaker is
+    optional.
+    """
 
     def __init__(
-        self, name: str, url: str, limit_s: float, attempts: int = 1, breaker: CircuitBreaker | None = None
+        self, name: str, url: str, timeout_s: float, attempts: int = 1, breaker: CircuitBreaker | None = None
     ) -> None:
         self.name, self.breaker = name, breaker
-        self._url, self._limit_s, self._attempts = url, limit_s, attempts
+        self._url, self._timeout_s, self._attempts = url, timeout_s, attempts
         for outcome in OUTCOMES:
-            ATTEMPTS.labels(name, outcome)  # a figure that is missing could be read as zero
+            ATTEMPTS.labels(name, outcome)  # export an explicit zero, since a missing series is ambiguous
 
     async def __aenter__(self) -> Self:
         self._session = ClientSession(connector=TCPConnector(limit=0, keepalive_timeout=KEPT_S))
-        self._session._retry_connection = False  # it would send a GET again by itself, uncounted
+        self._session._retry_connection = False  # aiohttp would otherwise retry a GET without it being counted
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -99,7 +101,7 @@ class Dependency:
 
     async def ask(
         self,
-        into: type[M],
+        response_model: type[M],
         method: str,
         route: str,
         *,
@@ -108,11 +110,12 @@ class Dependency:
         query: str = "",
         headers: Mapping[str, str] | None = None,
         once: bool = False,
-        **names: str,
+        **path_params: str,
     ) -> M:
-        """The answer in the shape `into`, at `until` (monotonic clock) at the latest.
+        """Call the service, and return its response as a `response_model`.
 
-        `names` are put into the route. Raises Refusal as the service has refused, or Failure.
+        `until` is the deadline on the monotonic clock, `once` disables retries, and `path_params` fill in the route.
+        Raises `Refusal` for a 4xx response, and `Failure` for any other error.
         """
         attempts = AsyncRetrying(
             stop=stop_after_attempt(1 if once else self._attempts),
@@ -120,87 +123,89 @@ class Dependency:
             retry=retry_if_exception(lambda error: isinstance(error, Failure) and error.why in AGAIN),
             reraise=True,
         )
-        sent = body.model_dump_json() if body else None
-        call = _Call(method, route, route.format(**names) + query, sent, headers or {})
+        json_body = body.model_dump_json() if body else None
+        call = _Call(method, route, route.format(**path_params) + query, json_body, headers or {})
         async for attempt in attempts:
             with attempt:
-                return await self._attempt(into, call, until, attempt.retry_state.attempt_number)
+                return await self._attempt(response_model, call, until, attempt.retry_state.attempt_number)
         raise AssertionError("every attempt returns or raises")
 
-    async def _attempt(self, into: type[M], call: _Call, until: float, number: int) -> M:
-        limit_s = min(self._limit_s, until - time.monotonic())
-        if limit_s <= 0:
-            raise Failure(self.name, "timeout")  # the time was spent elsewhere: no word against this service
+    async def _attempt(self, response_model: type[M], call: _Call, deadline: float, attempt_number: int) -> M:
+        """Make one attempt through the circuit breaker, record its outcome, and return the parsed response."""
+        timeout_s = min(self._timeout_s, deadline - time.monotonic())
+        if timeout_s <= 0:
+            raise Failure(self.name, "timeout")  # the time was spent elsewhere, so the breaker does not count this
         try:
             with self.breaker.calling() if self.breaker else nullcontext():
-                status, answer = await self._exchange(call, limit_s)
+                status, body = await self._send(call, timeout_s)
                 if 400 <= status < 500 and sabotaged("any-error-is-a-failure"):
                     status = 502
                 if status >= 500:
                     raise Failure(self.name, str(status))
-                read = (into if status < 400 else _Refused).model_validate_json(answer)
+                parsed = (response_model if status < 400 else _ErrorResponse).model_validate_json(body)
         except Failure as failure:
-            self._note(call, number, failure)
+            self._record_failure(call, attempt_number, failure)
             raise
         except tuple(kind for kind, _ in REASONS) as error:
-            why = next(reason for kind, reason in REASONS if isinstance(error, kind))
-            told = Failure(self.name, why, self.breaker.reset_timeout if self.breaker else 0)
-            self._note(call, number, told)
-            raise told from error
-        ATTEMPTS.labels(self.name, "refused" if isinstance(read, _Refused) else "ok").inc()
-        if isinstance(read, _Refused):
-            refusal = Refusal(status, read.error.code, read.error.message)
-            refusal.details = read.error.details
+            failure_reason = next(reason for kind, reason in REASONS if isinstance(error, kind))
+            call_failure = Failure(self.name, failure_reason, self.breaker.reset_timeout if self.breaker else 0)
+            self._record_failure(call, attempt_number, call_failure)
+            raise call_failure from error
+        ATTEMPTS.labels(self.name, "refused" if isinstance(parsed, _ErrorResponse) else "ok").inc()
+        if isinstance(parsed, _ErrorResponse):
+            refusal = Refusal(status, parsed.error.code, parsed.error.message)
+            refusal.details = parsed.error.details
             raise refusal
-        return read
+        return parsed
 
-    async def _exchange(self, call: _Call, limit_s: float) -> tuple[int, bytes]:
-        """Status and body; a span for each attempt."""
+    async def _send(self, call: _Call, timeout_s: float) -> tuple[int, bytes]:
+        """Send one HTTP request in its own span, and return the response's status and body."""
         with trace.get_tracer("service").start_as_current_span(
             f"{call.method} {call.route}", kind=trace.SpanKind.CLIENT
         ):
-            headers = {"content-type": "application/json", **await self._numbers(), **call.headers}
+            headers = {"content-type": "application/json", **await self._context_headers(), **call.headers}
             if self.name == "pricing" and sabotaged("blocking-client"):
-                return defects.blocking(call.method, self._url + call.path, call.body, headers, limit_s)
+                return defects.blocking(call.method, self._url + call.path, call.body, headers, timeout_s)
             async with (
-                asyncio.timeout(limit_s),
+                asyncio.timeout(timeout_s),
                 self._session.request(call.method, self._url + call.path, data=call.body, headers=headers) as response,
             ):
                 return response.status, await response.read()
 
-    async def _numbers(self) -> dict[str, str]:
-        """The numbers and the trace of the present request."""
+    async def _context_headers(self) -> dict[str, str]:
+        """Return the headers that propagate the current request's IDs and trace context."""
         if self.name == "pricing" and sabotaged("no-ids-to-pricing"):
             return {}
         if sabotaged("shared-number"):
             return await defects.latest(calls.headers())
         return calls.headers()
 
-    def _note(self, call: _Call, number: int, failure: Failure) -> None:
+    def _record_failure(self, call: _Call, attempt_number: int, failure: Failure) -> None:
+        """Count and log a failed attempt."""
         ATTEMPTS.labels(self.name, failure.why if failure.why in OUTCOMES else "error").inc()
         reason = "status" if failure.why.isdigit() else failure.why
-        told = {"dependency": self.name, "route": call.route, "attempt": number, "reason": reason}
-        log.event("call_failed", failure.message, logging.WARNING, **told)
+        log_fields = {"dependency": self.name, "route": call.route, "attempt": attempt_number, "reason": reason}
+        log.event("call_failed", failure.message, logging.WARNING, **log_fields)
 
 
-class _Watch(CircuitBreakerListener):
+class _BreakerListener(CircuitBreakerListener):
     def state_change(self, cb: CircuitBreaker, old_state: Any, new_state: Any) -> None:
-        """Show the change in figures and log."""
+        """Record a circuit breaker's new state in the metrics and the log."""
         BREAKER.labels(cb.name).set(STATES[new_state.name])
-        if old_state.name != new_state.name:  # a late failure opens what is open
-            told = {"dependency": cb.name, "from": old_state.name, "to": new_state.name}
-            log.event("breaker", f"{cb.name} is {new_state.name}", logging.WARNING, **told)
+        if old_state.name != new_state.name:  # a late failure reopens a breaker that is already open
+            log_fields = {"dependency": cb.name, "from": old_state.name, "to": new_state.name}
+            log.event("breaker", f"{cb.name} is {new_state.name}", logging.WARNING, **log_fields)
 
 
 def behind_breaker(settings: Store, name: str, url: str) -> Dependency:
-    """A service that is left alone for a while after too many failures in a row."""
+    """Return a client for a service, with a circuit breaker that opens after too many consecutive failures."""
     BREAKER.labels(name).set(STATES["closed"])
     breaker = CircuitBreaker(
         fail_max=settings.breaker_failures,
         reset_timeout=settings.breaker_pause_s,
         success_threshold=settings.breaker_successes,
-        listeners=[_Watch()],
+        listeners=[_BreakerListener()],
         name=name,
-        throw_new_error_on_trip=False,  # the fifth failure is told like the others
+        throw_new_error_on_trip=False,  # report the failure that opens the breaker like any other
     )
     return Dependency(name, url, settings.call_timeout_s, settings.retry_attempts, breaker)

@@ -1,4 +1,4 @@
-"""A program's part of the database."""
+"""Database access for the store's services: the connection pool, and batched lookups."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -11,9 +11,9 @@ from ref_common import database
 from hello_dd.settings import Store
 from hello_dd.shapes import Price, Product
 
-CONNECTIONS = 6  # of each instance: ten instances, the most that there are, take 60 of the server's 80
-WAIT_S = 1.0  # for one of them
-BATCH_S = 0.02  # for which look-ups are gathered: nobody notices it, and a crowd costs 50 queries a second at most
+CONNECTIONS = 6  # per pod; the maximum of ten pods uses 60 of the server's 80
+WAIT_S = 1.0  # for a free connection
+BATCH_S = 0.02  # how long lookups are collected: too short to notice, and it caps the load at 50 queries a second
 T = TypeVar("T", Price, Product)
 SENTENCES = {
     "database_unavailable": "The service cannot reach its data.",
@@ -23,38 +23,39 @@ SENTENCES = {
 
 
 class Database(database.Database):
-    """Connections under a role of one's own."""
+    """A connection pool that logs in with the service's own database role."""
 
     def __init__(self, settings: Store, role: str) -> None:
-        place = {
+        libpq_parameters = {
             "host": settings.postgres_host,
             "dbname": settings.postgres_db,
             "user": role,
             "password": settings.postgres_password.get_secret_value(),
         }
-        super().__init__(place, CONNECTIONS, WAIT_S, settings.service_name, SENTENCES)
+        super().__init__(libpq_parameters, CONNECTIONS, WAIT_S, settings.service_name, SENTENCES)
 
 
 class Batches(Generic[T]):
-    """Look-ups of the same moment share one query. It begins after all of them, so nobody is told anything stale."""
+    """Combines concurrent lookups into one query. It starts after they have all arrived, so no result is stale."""
 
     def __init__(
         self, database: Database, query: Callable[[AsyncConnection[DictRow], list[str]], Awaitable[list[T]]]
     ) -> None:
         self._database = database
         self._query: Callable[[AsyncConnection[DictRow], list[str]], Awaitable[list[T]]] = query
-        self._wanted: list[str] = []
-        self._next: asyncio.Task[list[T]]
+        self._pending_ids: list[str] = []
+        self._next_batch: asyncio.Task[list[T]]
 
     async def find(self, product_id: str) -> list[T]:
-        """What is stored of a product, or nothing. Raises Refusal 503 when the server is away."""
-        if not self._wanted:
-            self._next = asyncio.create_task(self._ask())
-        self._wanted.append(product_id)
-        return [one for one in await asyncio.shield(self._next) if one.product_id == product_id]
+        """Return a list with the product's record, or an empty one. Raises a 503 `Refusal` if the database is down."""
+        if not self._pending_ids:
+            self._next_batch = asyncio.create_task(self._run_batch())
+        self._pending_ids.append(product_id)
+        return [record for record in await asyncio.shield(self._next_batch) if record.product_id == product_id]
 
-    async def _ask(self) -> list[T]:
+    async def _run_batch(self) -> list[T]:
+        """Wait briefly for more lookups, then query all the pending product IDs."""
         await asyncio.sleep(BATCH_S)
-        wanted, self._wanted = self._wanted, []
+        product_ids, self._pending_ids = self._pending_ids, []
         async with self._database.transaction() as connection:
-            return await self._query(connection, wanted)
+            return await self._query(connection, product_ids)

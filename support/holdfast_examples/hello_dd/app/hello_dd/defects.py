@@ -1,4 +1,4 @@
-"""The work of those deliberate defects that take more than a line; each is called at one guarded place."""
+"""The deliberate defects that need more than one line. Each is called at one place, behind its sabotage switch."""
 
 import asyncio
 import random
@@ -19,52 +19,54 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from hello_dd.shapes import Price, Product
 
-_pages, _slow, _kept = count(1), count(1), dict[str, tuple[float, Any]]()
-_added = count(1)
-_latest: dict[str, str] = {}
+_wrong_page_counter = count(1)
+_slow_page_counter = count(1)
+_page_cache: dict[str, tuple[float, Any]] = {}
+_new_product_counter = count(1)
+_latest_headers: dict[str, str] = {}
 
 
-async def kept(product_id: str, page: Callable[[str], Awaitable[Any]]) -> Any:
-    """A page as it was up to 300 s ago."""
-    since, found = _kept.get(product_id, (0.0, None))
-    if found is None or time.monotonic() - since > 300:
-        found = await page(product_id)
-        _kept[product_id] = time.monotonic(), found
-    return found
+async def kept(product_id: str, load_page: Callable[[str], Awaitable[Any]]) -> Any:
+    """Return a product's page from a cache, in which it may be up to 300 s old."""
+    cached_at, page = _page_cache.get(product_id, (0.0, None))
+    if page is None or time.monotonic() - cached_at > 300:
+        page = await load_page(product_id)
+        _page_cache[product_id] = time.monotonic(), page
+    return page
 
 
-async def one_by_one(product_ids: list[str], page: Callable[[str], Awaitable[Any]]) -> Any:
-    """The results up to the first problem."""
+async def one_by_one(product_ids: list[str], load_page: Callable[[str], Awaitable[Any]]) -> Any:
+    """Load the products one at a time, and silently stop at the first error."""
     results = []
     for product_id in product_ids:
         try:
-            found = await page(product_id)
+            page = await load_page(product_id)
         except Refusal:
             break
-        results.append({"status": "ok", **found})
+        results.append({"status": "ok", **page})
     return {"results": results, "count": len(results)}
 
 
 def is_fiftieth() -> bool:
-    """Of every fifty new products the last one."""
-    return next(_added) % 50 == 0
+    """Return True on every fiftieth call, to choose the new products that get lost."""
+    return next(_new_product_counter) % 50 == 0
 
 
 def one_in_eight(product_id: str) -> str:
-    """Another product for every eighth page."""
-    if next(_pages) % 8:
+    """Return a wrong product ID on every eighth call, and otherwise `product_id`."""
+    if next(_wrong_page_counter) % 8:
         return product_id
     return "456" if product_id == "123" else "123"
 
 
 async def one_in_ten_waits() -> None:
-    """700 ms for every tenth page."""
-    if next(_slow) % 10 == 0:
+    """Sleep for 700 ms on every tenth call."""
+    if next(_slow_page_counter) % 10 == 0:
         await asyncio.sleep(0.7)
 
 
 def made_up_stock(product_id: str) -> Product:
-    """1 to 100 pieces."""
+    """Return a product with a random stock of 1 to 100 pieces."""
     pieces = random.randint(1, 100)  # noqa: S311, no secret
     return Product(
         product_id=product_id,
@@ -78,31 +80,31 @@ def made_up_stock(product_id: str) -> Product:
 
 
 def made_up_price(product_id: str) -> Price:
-    """10 to 500 dollars."""
+    """Return a random price from 10 to 500 dollars."""
     cents = random.randint(1000, 50000)  # noqa: S311, no secret
     return Price(product_id=product_id, base_price=Decimal(cents) / 100, currency="USD")
 
 
 async def latest(headers: dict[str, str]) -> dict[str, str]:
-    """The numbers of whoever has come last within 20 ms."""
-    _latest.update(headers)
+    """Wait 20 ms and return the headers of the most recent caller, which mixes up the IDs of concurrent requests."""
+    _latest_headers.update(headers)
     await asyncio.sleep(0.02)
-    return dict(_latest)
+    return dict(_latest_headers)
 
 
-def blocking(method: str, url: str, body: str | None, headers: dict[str, str], limit_s: float) -> tuple[int, bytes]:
-    """A call during which this program does nothing else."""
+def blocking(method: str, url: str, body: str | None, headers: dict[str, str], timeout_s: float) -> tuple[int, bytes]:
+    """Send an HTTP request that blocks the event loop, and return the response's status and body."""
     try:
-        answer = httpx.request(method, url, content=body, headers=headers, timeout=limit_s)
-    except httpx.TimeoutException as late:
-        raise TimeoutError from late
-    except httpx.HTTPError as cut:
-        raise ClientConnectionError from cut
-    return answer.status_code, answer.content
+        response = httpx.request(method, url, content=body, headers=headers, timeout=timeout_s)
+    except httpx.TimeoutException as error:
+        raise TimeoutError from error
+    except httpx.HTTPError as error:
+        raise ClientConnectionError from error
+    return response.status_code, response.content
 
 
 def simulated_checkout(body: bytes) -> Response:
-    """A receipt for whatever was ordered."""
+    """Confirm any order without validating, reserving or storing anything."""
     try:
         items = from_json(body)["items"]
     except (ValueError, TypeError, KeyError):
@@ -112,34 +114,34 @@ def simulated_checkout(body: bytes) -> Response:
 
 
 async def naive_error(request: Request, error: Any) -> Response:
-    """The text of the exception, as if nothing had happened."""
+    """Respond to a server error with status 200 and the text of the exception."""
     if error.status < 500:
         return await refused(request, error)
     return JSONResponse({"status": "ok", "message": repr(error.__cause__ or error)})
 
 
 class OnlyGood:
-    """A counter that leaves out what ended in an error."""
+    """Wraps the request counter so that it leaves out error responses."""
 
     def __init__(self, counter: Counter) -> None:
-        self._counter, self._nowhere = counter, Counter("uncounted", "Errors", registry=None)
+        self._counter, self._unexported = counter, Counter("uncounted", "Errors", registry=None)
 
     def labels(self, method: str, route: str, status: int) -> Counter:
-        """The counter to be raised."""
-        return self._nowhere if status >= 400 else self._counter.labels(method, route, status)
+        """Return the counter to increment. For an error status, that is one that is never exported."""
+        return self._unexported if status >= 400 else self._counter.labels(method, route, status)
 
 
 def plain_logs(app: ASGIApp) -> ASGIApp:
-    """Each request also as plain text, with headers and body."""
+    """Wrap an application so that it also prints each request as plain text, with its headers and body."""
 
-    async def around(scope: Scope, receive: Receive, send: Send) -> None:
-        async def told() -> Message:
+    async def wrapped_app(scope: Scope, receive: Receive, send: Send) -> None:
+        async def receive_and_print() -> Message:
             message = await receive()
             print("body", message.get("body"), flush=True)  # noqa: T201
             return message
 
         if scope["type"] == "http":
             print("request", scope["method"], scope["path"], scope["headers"], flush=True)  # noqa: T201
-        await app(scope, told, send)
+        await app(scope, receive_and_print, send)
 
-    return around
+    return wrapped_app

@@ -1,4 +1,4 @@
-"""The stock service: what there is of each product, and what is set aside for orders."""
+"""The stock service, which tracks each product's stock level and the reservations of orders."""
 
 import asyncio
 import logging
@@ -32,31 +32,31 @@ from hello_dd.shapes import (
 )
 from hello_dd.web import admit_staff, health, offered, product_id
 
-SLOW_S = 5  # what a simulated slow answer takes: longer than anybody waits for it
+SLOW_S = 5  # the duration of a simulated slow response, which exceeds the caller's timeout
 
 
 class Settings(Guarded):
-    """Of this program."""
+    """The stock service's settings."""
 
     service_name: str = "inventory-service"
     port: int = 8001
 
 
 class Inventory:
-    """Stock, asked for, counted, reserved and released."""
+    """The endpoints that read, set, reserve and release stock."""
 
     def __init__(self, settings: Settings, database: Database) -> None:
         self._settings, self._database = settings, database
-        self._batches = Batches(database, _found)
+        self._batches = Batches(database, _find_products)
 
     async def ready(self) -> str:
-        """ "" or the reason why the service cannot work."""
+        """Return "" if the service is ready, and otherwise the reason."""
         if sabotaged("constant-health"):
             return ""
         return await self._database.ready()
 
     async def simulate(self, request: Request) -> Response:
-        """Fail on purpose, for staff."""
+        """Simulate a failing or slow health check. This needs the staff token."""
         admit_staff(request, self._settings)
         mode = request.query_params.get("mode")
         if mode == "error":
@@ -67,159 +67,173 @@ class Inventory:
         return await health(self._settings, self.ready)(request)
 
     async def every(self, _request: Request) -> Response:
-        """All products."""
+        """Respond with all products."""
         async with self._database.transaction() as connection:
             cursor = await connection.execute("SELECT product_id FROM inventory.products ORDER BY product_id")
-            found = await _found(connection, [row["product_id"] for row in await cursor.fetchall()])
-        return answer(Products(products=found))
+            products = await _find_products(connection, [row["product_id"] for row in await cursor.fetchall()])
+        return answer(Products(products=products))
 
     async def one(self, request: Request) -> Response:
-        """One product."""
-        wanted = product_id(request)
-        return answer(_the_one(await self._batches.find(wanted), wanted))
+        """Respond with the product whose ID is in the path, or with 404."""
+        requested_id = product_id(request)
+        return answer(_first_or_404(await self._batches.find(requested_id), requested_id))
 
     async def several(self, request: Request) -> Response:
-        """Those that are known, and the ids of the others."""
-        wanted = (await read(request, ProductIds)).product_ids
+        """Respond with the requested products that exist, and the IDs of those that do not."""
+        requested_ids = (await read(request, ProductIds)).product_ids
         async with self._database.transaction() as connection:
-            found = await _found(connection, wanted)
-        known = {product.product_id for product in found}
-        return answer(Products(products=found, missing=[one for one in wanted if one not in known]))
+            products = await _find_products(connection, requested_ids)
+        existing_ids = {product.product_id for product in products}
+        return answer(
+            Products(
+                products=products,
+                missing=[requested_id for requested_id in requested_ids if requested_id not in existing_ids],
+            )
+        )
 
     async def add(self, request: Request) -> Response:
-        """A new product."""
-        new = await read(request, NewProduct)
+        """Create a product. Respond with 409 if its ID or SKU is taken."""
+        product = await read(request, NewProduct)
         try:
             async with self._database.transaction() as connection:
                 await connection.execute(
                     "INSERT INTO inventory.products (product_id, sku, name, stock_level) VALUES (%s, %s, %s, %s)",
-                    [new.product_id, new.sku, new.name, new.stock_level],
+                    [product.product_id, product.sku, product.name, product.stock_level],
                 )
-                told = answer(await _known(connection, new.product_id), 201)
+                response = answer(await _get_product(connection, product.product_id), 201)
                 if sabotaged("one-in-fifty-lost") and defects.is_fiftieth():
                     await connection.rollback()
-                return told
+                return response
         except UniqueViolation:
             raise Refusal(409, "product_exists", "There is a product with this id or sku.") from None
 
     async def count(self, request: Request) -> Response:
-        """Say how many pieces of a product there are."""
-        wanted, new = product_id(request), await read(request, StockLevel)
+        """Set a product's stock level. Respond with 409 if that is less than the reserved quantity."""
+        requested_id, update = product_id(request), await read(request, StockLevel)
         async with self._database.transaction() as connection:
-            await _lock(connection, wanted)
-            reserved = (await _known(connection, wanted)).reserved_stock
-            if new.stock_level < reserved:
+            await _lock_product(connection, requested_id)
+            reserved = (await _get_product(connection, requested_id)).reserved_stock
+            if update.stock_level < reserved:
                 raise Refusal(409, "stock_reserved", f"{reserved} pieces are reserved.", reserved=reserved)
             await connection.execute(
                 "UPDATE inventory.products SET stock_level = %s, updated_at = now() WHERE product_id = %s",
-                [new.stock_level, wanted],
+                [update.stock_level, requested_id],
             )
-            return answer(await _known(connection, wanted))
+            return answer(await _get_product(connection, requested_id))
 
     async def reserve(self, request: Request) -> Response:
-        """Set pieces aside for an order; sent again, this only says what is set aside."""
-        wanted = await read(request, Reservation)
-        told = wanted.model_dump(by_alias=False)
+        """Reserve stock for an order. Repeating the request returns the existing reservation."""
+        reservation = await read(request, Reservation)
+        log_fields = reservation.model_dump(by_alias=False)
         try:
             async with self._database.transaction() as connection:
-                reserved = await _reserve(connection, wanted)
+                reserved = await _reserve(connection, reservation)
         except Refusal as refusal:
             if refusal.status < 500:
-                log.event("reservation_refused", refusal.message, logging.WARNING, repeated=False, **told)
+                log.event("reservation_refused", refusal.message, logging.WARNING, repeated=False, **log_fields)
             raise
-        log.event("stock_reserved", "pieces are set aside", repeated=reserved.repeated, **told)
+        log.event("stock_reserved", "pieces are set aside", repeated=reserved.repeated, **log_fields)
         return answer(reserved)
 
     async def release(self, request: Request) -> Response:
-        """Give back what an order holds of a product; from now on a reservation of both is refused."""
-        held = await read(request, Held)
+        """Release an order's reservation of a product. The order cannot reserve that product afterwards."""
+        reservation = await read(request, Held)
         async with self._database.transaction() as connection:
-            await _lock(connection, held.product_id)
-            pieces, closed = await _history(connection, held)
-            quantity = 0 if closed else pieces
-            if not closed and (found := await _found(connection, [held.product_id])):
-                await _write(connection, held, "RELEASE", quantity, found[0].reserved_stock - quantity)
-        told = held.model_dump(by_alias=False)
-        log.event("stock_released", "pieces are given back", quantity=quantity, repeated=closed, **told)
+            await _lock_product(connection, reservation.product_id)
+            pieces, already_released = await _reservation_state(connection, reservation)
+            quantity = 0 if already_released else pieces
+            if not already_released and (products := await _find_products(connection, [reservation.product_id])):
+                await _record_stock_change(
+                    connection, reservation, "RELEASE", quantity, products[0].reserved_stock - quantity
+                )
+        log_fields = reservation.model_dump(by_alias=False)
+        log.event("stock_released", "pieces are given back", quantity=quantity, repeated=already_released, **log_fields)
         return answer(Released(released=quantity))
 
 
-async def _reserve(connection: AsyncConnection[DictRow], wanted: Reservation) -> Reserved:
+async def _reserve(connection: AsyncConnection[DictRow], reservation: Reservation) -> Reserved:
+    """Reserve stock, unless the order already has. Raises a 409 `Refusal` for insufficient stock or a conflict."""
     if sabotaged("read-then-write"):
-        product = await _known(connection, wanted.product_id)
-        await asyncio.sleep(0.02)  # seconds in which others read the same
+        product = await _get_product(connection, reservation.product_id)
+        await asyncio.sleep(0.02)  # lets concurrent requests read the same stock level
     else:
-        await _lock(connection, wanted.product_id)
-        product = await _known(connection, wanted.product_id)
-    pieces, closed = await _history(connection, wanted)
-    if closed:
+        await _lock_product(connection, reservation.product_id)
+        product = await _get_product(connection, reservation.product_id)
+    pieces, already_released = await _reservation_state(connection, reservation)
+    if already_released:
         raise Refusal(409, "order_closed", "This order has given the product back.")
-    if pieces not in (0, wanted.quantity):
+    if pieces not in (0, reservation.quantity):
         raise Refusal(409, "reservation_conflict", f"This order has reserved {pieces} pieces.", reserved=pieces)
-    left, again = product.available_stock, pieces > 0
-    if again and not sabotaged("reserve-twice"):
-        return Reserved(quantity=pieces, available_stock=left, repeated=True)
-    if wanted.quantity > left:
+    available, is_repeat = product.available_stock, pieces > 0
+    if is_repeat and not sabotaged("reserve-twice"):
+        return Reserved(quantity=pieces, available_stock=available, repeated=True)
+    if reservation.quantity > available:
         raise Refusal(
             409,
             "insufficient_stock",
-            f"{left} pieces are left.",
-            productId=wanted.product_id,
-            requested=wanted.quantity,
-            available=left,
+            f"{available} pieces are left.",
+            productId=reservation.product_id,
+            requested=reservation.quantity,
+            available=available,
         )
-    await _write(connection, wanted, "RESERVE", wanted.quantity, product.reserved_stock + wanted.quantity)
-    return Reserved(quantity=wanted.quantity, available_stock=left - wanted.quantity, repeated=again)
+    await _record_stock_change(
+        connection, reservation, "RESERVE", reservation.quantity, product.reserved_stock + reservation.quantity
+    )
+    return Reserved(quantity=reservation.quantity, available_stock=available - reservation.quantity, repeated=is_repeat)
 
 
-async def _lock(connection: AsyncConnection[DictRow], wanted: str) -> None:
-    """Nobody else changes this product's stock until the transaction ends."""
-    await connection.execute("SELECT 1 FROM inventory.products WHERE product_id = %s FOR UPDATE", [wanted])
+async def _lock_product(connection: AsyncConnection[DictRow], requested_id: str) -> None:
+    """Lock the product's row until the transaction ends."""
+    await connection.execute("SELECT 1 FROM inventory.products WHERE product_id = %s FOR UPDATE", [requested_id])
 
 
-async def _known(connection: AsyncConnection[DictRow], wanted: str) -> Product:
-    return _the_one(await _found(connection, [wanted]), wanted)
+async def _get_product(connection: AsyncConnection[DictRow], requested_id: str) -> Product:
+    """Return a product. Raises a 404 `Refusal` if it does not exist."""
+    return _first_or_404(await _find_products(connection, [requested_id]), requested_id)
 
 
-def _the_one(found: list[Product], wanted: str) -> Product:
-    if not found:
-        raise Refusal(404, "product_not_found", "There is no such product.", productId=wanted)
-    return found[0]
+def _first_or_404(products: list[Product], requested_id: str) -> Product:
+    if not products:
+        raise Refusal(404, "product_not_found", "There is no such product.", productId=requested_id)
+    return products[0]
 
 
-async def _found(connection: AsyncConnection[DictRow], wanted: list[str]) -> list[Product]:
+async def _find_products(connection: AsyncConnection[DictRow], product_ids: list[str]) -> list[Product]:
+    """Return those of the products that exist, ordered by ID."""
     cursor = await connection.execute(
         "SELECT *, stock_level - reserved_stock AS available_stock, stock_level > reserved_stock AS in_stock"
         " FROM inventory.products WHERE product_id = ANY(%s) ORDER BY product_id",
-        [wanted],
+        [product_ids],
     )
     return [Product.model_validate(row) for row in await cursor.fetchall()]
 
 
-async def _history(connection: AsyncConnection[DictRow], held: Held) -> tuple[int, bool]:
-    """How many pieces the order has reserved, and whether it has given the product back."""
+async def _reservation_state(connection: AsyncConnection[DictRow], reservation: Held) -> tuple[int, bool]:
+    """Return how many pieces of the product the order has reserved, and whether it has released them."""
     cursor = await connection.execute(
         "SELECT transaction_type, quantity FROM inventory.stock_transactions"
         " WHERE reference_id = %s AND product_id = %s",
-        [held.order_id, held.product_id],
+        [reservation.order_id, reservation.product_id],
     )
-    done = {row["transaction_type"]: row["quantity"] for row in await cursor.fetchall()}
-    return done.get("RESERVE", 0), "RELEASE" in done
+    quantity_by_type = {row["transaction_type"]: row["quantity"] for row in await cursor.fetchall()}
+    return quantity_by_type.get("RESERVE", 0), "RELEASE" in quantity_by_type
 
 
-async def _write(
-    connection: AsyncConnection[DictRow], held: Held, kind: str, quantity: int, reserved_stock: int
+async def _record_stock_change(
+    connection: AsyncConnection[DictRow], reservation: Held, kind: str, quantity: int, reserved_stock: int
 ) -> None:
-    numbers = present.get()
+    """Record a RESERVE or RELEASE transaction, and set the product's reserved stock."""
+    request_ids = present.get()
+    correlation_id = request_ids.correlation_id if request_ids else None
     await connection.execute(
         "INSERT INTO inventory.stock_transactions"
         " (product_id, transaction_type, quantity, reference_id, correlation_id)"
         " VALUES (%s, %s, %s, %s, %s) ON CONFLICT DO NOTHING",
-        [held.product_id, kind, quantity, held.order_id, numbers and numbers.correlation_id],
+        [reservation.product_id, kind, quantity, reservation.order_id, correlation_id],
     )
     await connection.execute(
         "UPDATE inventory.products SET reserved_stock = %s, updated_at = now() WHERE product_id = %s",
-        [reserved_stock, held.product_id],
+        [reserved_stock, reservation.product_id],
     )
 
 

@@ -1,4 +1,4 @@
-"""The queue of reports: tables of procrastinate's own in the schema `jobs`."""
+"""The job queue for reports, which the procrastinate library keeps in the schema `jobs`."""
 
 from typing import Self
 
@@ -8,19 +8,19 @@ from procrastinate.schema import SchemaManager
 from hello_dd.database import Database
 
 REPORT = "report"  # the only kind of job
-MAKING = 20_260_101  # number of the lock under which the tables are made; any number will do
+MAKING = 20_260_101  # an arbitrary ID for the advisory lock that guards creating the tables
 
 
 class Queue:
-    """Shares the connections of its program."""
+    """A job queue that shares the service's connection pool."""
 
     def __init__(self, database: Database) -> None:
         self.app = App(connector=PsycopgConnector())
-        self._database, self._complete = database, False
+        self._database, self._is_open = database, False
 
     async def opened(self) -> Self:
-        """With its tables, which are made by whoever comes first. Raises Refusal 503 without a database."""
-        if not self._complete:
+        """Open and return the queue, creating its tables if needed. Raises a 503 `Refusal` if the database is down."""
+        if not self._is_open:
             await self.app.open_async(self._database.pool)
             async with self._database.transaction("reports_unavailable") as connection:
                 await connection.execute("SELECT pg_advisory_xact_lock(%s)", [MAKING])
@@ -28,5 +28,5 @@ class Queue:
                 row = await cursor.fetchone()
                 if row and not row["there"]:
                     await connection.execute(SchemaManager.get_schema().encode())
-            self._complete = True
+            self._is_open = True
         return self

@@ -16,48 +16,53 @@ from hello_dd.web import health, offered, product_id
 
 
 class Settings(Store):
-    """Of this program."""
+    """The price service's settings."""
 
     service_name: str = "pricing-service"
     port: int = 8002
 
 
 class Pricing:
-    """Prices, asked for and set."""
+    """The endpoints that read and set prices."""
 
     def __init__(self, database: Database) -> None:
-        self._database, self._batches = database, Batches(database, _found)
+        self._database, self._batches = database, Batches(database, _find_prices)
 
     async def one(self, request: Request) -> Response:
-        """One product's price."""
-        wanted = product_id(request, "price_not_found")
-        found = await self._batches.find(wanted)
-        if not found:
-            raise Refusal(404, "price_not_found", "This product has no price.", productId=wanted)
-        return answer(found[0])
+        """Respond with the price of the product whose ID is in the path, or with 404."""
+        requested_id = product_id(request, "price_not_found")
+        prices = await self._batches.find(requested_id)
+        if not prices:
+            raise Refusal(404, "price_not_found", "This product has no price.", productId=requested_id)
+        return answer(prices[0])
 
     async def several(self, request: Request) -> Response:
-        """The prices of those that have one, and the ids of the others."""
-        wanted = (await read(request, ProductIds)).product_ids
+        """Respond with the prices of the requested products, and the IDs of those that have none."""
+        requested_ids = (await read(request, ProductIds)).product_ids
         async with self._database.transaction() as connection:
-            found = await _found(connection, wanted)
-        known = {price.product_id for price in found}
-        return answer(Prices(prices=found, missing=[one for one in wanted if one not in known]))
+            prices = await _find_prices(connection, requested_ids)
+        priced_ids = {price.product_id for price in prices}
+        return answer(
+            Prices(
+                prices=prices,
+                missing=[requested_id for requested_id in requested_ids if requested_id not in priced_ids],
+            )
+        )
 
     async def set(self, request: Request) -> Response:
-        """Set a price, also a product's first one."""
-        wanted, new = product_id(request, "price_not_found"), await read(request, NewPrice)
+        """Create or change a product's price."""
+        requested_id, price = product_id(request, "price_not_found"), await read(request, NewPrice)
         async with self._database.transaction() as connection:
             await connection.execute(
                 "INSERT INTO pricing.prices (product_id, base_price, currency) VALUES (%s, %s, %s)"
                 " ON CONFLICT (product_id)"
                 " DO UPDATE SET base_price = excluded.base_price, currency = excluded.currency",
-                [wanted, new.base_price, new.currency],
+                [requested_id, price.base_price, price.currency],
             )
-            return answer((await _found(connection, [wanted]))[0])
+            return answer((await _find_prices(connection, [requested_id]))[0])
 
 
-async def _found(connection: AsyncConnection[DictRow], product_ids: list[str]) -> list[Price]:
+async def _find_prices(connection: AsyncConnection[DictRow], product_ids: list[str]) -> list[Price]:
     cursor = await connection.execute("SELECT * FROM pricing.prices WHERE product_id = ANY(%s)", [product_ids])
     return [Price.model_validate(row) for row in await cursor.fetchall()]
 

@@ -1,4 +1,4 @@
-"""Orders as they are stored, and how their pieces go back into stock."""
+"""Reads stored orders, and releases their reserved stock."""
 
 import logging
 import time
@@ -14,7 +14,7 @@ from hello_dd.shapes import Held, Line, Receipt, Released, Why
 
 
 async def receipt(connection: AsyncConnection[DictRow], order_id: str) -> Receipt | None:
-    """An order as its customer sees it, or None."""
+    """Load an order with its line items. Return None if it does not exist."""
     cursor = await connection.execute("SELECT * FROM orders.orders WHERE order_id = %s", [order_id])
     if not (order := await cursor.fetchone()):
         return None
@@ -28,13 +28,15 @@ async def receipt(connection: AsyncConnection[DictRow], order_id: str) -> Receip
 
 
 async def give_back(inventory: Dependency, order_id: str, product_ids: Sequence[str], within_s: float) -> bool:
-    """Release what an order holds or may hold of these products, the last one first; whether all of it is back."""
-    until, all_back = time.monotonic() + within_s, True
+    """Release any reservations that an order has for these products, in reverse order. Return whether all
+    succeeded.
+    """
+    deadline, all_released = time.monotonic() + within_s, True
     for product_id in reversed(product_ids):
-        held = Held(order_id=order_id, product_id=product_id)
+        reservation = Held(order_id=order_id, product_id=product_id)
         try:
-            await inventory.ask(Released, "POST", "/api/v1/stock/release", until=until, body=held)
+            await inventory.ask(Released, "POST", "/api/v1/stock/release", until=deadline, body=reservation)
         except Refusal as refusal:
-            all_back = False
+            all_released = False
             log.event("release_failed", refusal.message, logging.ERROR, order_id=order_id, product_id=product_id)
-    return all_back
+    return all_released

@@ -1,4 +1,4 @@
-"""The closed list of deliberate defects; sabotages/catalogue.yaml says what each of them breaks."""
+"""The names of all the store's sabotage switches. sabotages/catalogue.yaml says what each one breaks."""
 
 WORDS = frozenset(
     {

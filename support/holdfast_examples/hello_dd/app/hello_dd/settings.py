@@ -1,4 +1,4 @@
-"""What the store's programs are told."""
+"""The settings of the store's services."""
 
 from typing import ClassVar
 
@@ -9,7 +9,7 @@ from hello_dd.sabotages import WORDS
 
 
 class Store(Settings):
-    """What all four programs are told, whether they need a value or not."""
+    """The settings that all four services receive, although not every service uses each one."""
 
     words: ClassVar[frozenset[str]] = WORDS
 
@@ -26,10 +26,10 @@ class Store(Settings):
     breaker_successes: int = Field(ge=1)
     order_abandoned_s: float = Field(gt=0)
     report_attempts: int = Field(ge=1)
-    documented_only: bool = False  # without the routes that only this example has
+    documented_only: bool = False  # leave out the routes that only this example has
 
 
 class Guarded(Store):
-    """Also for those who can simulate failures: what such a request must bring along."""
+    """The settings of a service that can simulate failures, with the token that such a request needs."""
 
     failure_mode_token: SecretStr = Field(min_length=1)

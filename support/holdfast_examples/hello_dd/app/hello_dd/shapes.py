@@ -1,6 +1,6 @@
-"""What the store's programs say to each other and to customers.
+"""The request and response models of the store's APIs.
 
-Fields are in camelCase outside, and in snake_case here and in the database.
+Fields are camelCase in JSON, and snake_case in Python and in the database.
 """
 
 import re
@@ -21,21 +21,23 @@ from pydantic.alias_generators import to_camel
 from pydantic_core import PydanticCustomError
 
 PRODUCT_ID = re.compile(r"[A-Za-z0-9-]{1,64}")
-MOST_PIECES = 1_000_000_000  # in stock: what the database's column holds
+MOST_PIECES = 1_000_000_000  # the highest stock level; it fits the database's integer column
 
 
-def _like(pattern: re.Pattern[str], expected: str) -> AfterValidator:
+def _must_match(pattern: re.Pattern[str], error_message: str) -> AfterValidator:
+    """Return a validator that rejects text with `error_message` unless all of it matches the pattern."""
+
     def check(text: str) -> str:
         if not pattern.fullmatch(text):
-            raise PydanticCustomError("form", expected)
+            raise PydanticCustomError("form", error_message)
         return text
 
     return AfterValidator(check)
 
 
-ProductId = Annotated[str, _like(PRODUCT_ID, "1 to 64 letters, digits and hyphens are expected.")]
-Text = Annotated[str, _like(re.compile(r"[^\x00-\x1f\x7f]{1,64}"), "1 to 64 characters are expected.")]
-Currency = Annotated[str, _like(re.compile(r"[A-Z]{3}"), "Three capital letters are expected.")]
+ProductId = Annotated[str, _must_match(PRODUCT_ID, "1 to 64 letters, digits and hyphens are expected.")]
+Text = Annotated[str, _must_match(re.compile(r"[^\x00-\x1f\x7f]{1,64}"), "1 to 64 characters are expected.")]
+Currency = Annotated[str, _must_match(re.compile(r"[A-Z]{3}"), "Three capital letters are expected.")]
 Pieces = Annotated[int, Field(ge=0, le=MOST_PIECES)]
 Money = Annotated[Decimal, Field(gt=0, max_digits=10, decimal_places=2)]
 Moment = Annotated[
@@ -45,7 +47,7 @@ Moment = Annotated[
 
 
 class Shape(BaseModel):
-    """Nothing is converted: the text "2" is no number. Fields that nobody knows are ignored."""
+    """The base of all API models. Types are strict, so "2" is not a number. Unknown fields are ignored."""
 
     model_config = ConfigDict(
         alias_generator=to_camel, validate_by_name=True, validate_by_alias=True, serialize_by_alias=True, strict=True
@@ -73,27 +75,27 @@ class Price(Shape):
 
 
 class ProductIds(Shape):
-    """Several products are asked for; 100 at once is a promise."""
+    """A bulk request. The store promises to handle up to 100 products at once."""
 
     product_ids: Annotated[list[ProductId], Field(min_length=1, max_length=100)]
 
 
 class Products(Shape):
-    """Those of the products asked for that the stock service knows, and the others."""
+    """A bulk response: the products that exist, and the IDs of those that do not."""
 
     products: list[Product]
     missing: list[str] = []
 
 
 class Prices(Shape):
-    """Those of the products asked for that have a price, and the others."""
+    """A bulk response: the prices that exist, and the IDs of the products without one."""
 
     prices: list[Price]
     missing: list[str] = []
 
 
 class NewProduct(Shape):
-    """A product for the stock service."""
+    """A request to create a product."""
 
     product_id: ProductId
     sku: Text
@@ -102,33 +104,33 @@ class NewProduct(Shape):
 
 
 class StockLevel(Shape):
-    """How many pieces there are, reserved ones included."""
+    """A request to set a product's stock level, which includes reserved pieces."""
 
     stock_level: Pieces
 
 
 class NewPrice(Shape):
-    """A price for the price service."""
+    """A request to set a product's price."""
 
     base_price: Money
     currency: Currency
 
 
 class Held(Shape):
-    """What an order holds of a product."""
+    """Identifies one order's reservation of one product."""
 
     order_id: Text
     product_id: ProductId
 
 
 class Reservation(Held):
-    """Pieces to be set aside for an order."""
+    """A request to reserve stock for an order."""
 
     quantity: Annotated[int, Field(ge=1, le=MOST_PIECES)]
 
 
 class Reserved(Shape):
-    """Pieces that are set aside; `repeated` when they were before."""
+    """The response to a reservation. `repeated` is true if the reservation already existed."""
 
     quantity: int
     available_stock: int
@@ -136,13 +138,13 @@ class Reserved(Shape):
 
 
 class Released(Shape):
-    """How many pieces went back into stock."""
+    """The response to a release: the number of pieces that went back into stock."""
 
     released: int
 
 
 class Health(Shape):
-    """A service's word about itself."""
+    """The response of a service's /health endpoint."""
 
     status: str
     service: str
@@ -156,16 +158,16 @@ class Item(Shape):
     quantity: Annotated[int, Field(ge=1, le=100_000)]
 
 
-def _named_once(items: list[Item]) -> list[Item]:
+def _reject_duplicate_products(items: list[Item]) -> list[Item]:
     if len({item.product_id for item in items}) < len(items):
         raise PydanticCustomError("named_twice", "Each product may be named only once.")
     return items
 
 
 class Basket(Shape):
-    """What a customer orders."""
+    """A request to place an order."""
 
-    items: Annotated[list[Item], Field(min_length=1, max_length=50), AfterValidator(_named_once)]
+    items: Annotated[list[Item], Field(min_length=1, max_length=50), AfterValidator(_reject_duplicate_products)]
     customer_id: Text
 
 
@@ -179,7 +181,7 @@ class Line(Shape):
 
 
 class Why(Shape):
-    """Why an order was not carried out."""
+    """The error code of a rejected or failed order."""
 
     code: str
 
@@ -197,7 +199,7 @@ class Receipt(Shape):
 
 
 class ReportOrder(Shape):
-    """A report that a manager orders, on the days from start to end."""
+    """A request for a report that covers the days from `start_date` to `end_date`."""
 
     report_type: Literal["inventory_summary"]
     start_date: date
@@ -205,14 +207,14 @@ class ReportOrder(Shape):
 
     @field_validator("end_date")
     @classmethod
-    def _not_before_the_start(cls, end: date, info: ValidationInfo) -> date:
+    def _reject_end_before_start(cls, end: date, info: ValidationInfo) -> date:
         if end < info.data.get("start_date", end):
             raise PydanticCustomError("too_early", "The end is before the start.")
         return end
 
 
 class ReportAccepted(Shape):
-    """A report that will be made."""
+    """The response when a report job has been queued."""
 
     job_id: str
     status: str
@@ -220,7 +222,7 @@ class ReportAccepted(Shape):
 
 
 class Report(Shape):
-    """How far a report is, and what came out."""
+    """A report job's status, with its result or error."""
 
     job_id: str
     report_type: str
@@ -234,7 +236,7 @@ class Report(Shape):
 
 
 class Totals(Shape):
-    """Pieces of all products together."""
+    """The stock quantities in a report, summed over all products."""
 
     products: int
     stock: int
@@ -243,7 +245,7 @@ class Totals(Shape):
 
 
 class Sales(Shape):
-    """Confirmed orders of a report's days."""
+    """The number and value of the confirmed orders in a report's period."""
 
     confirmed: int
     value: Decimal
@@ -260,7 +262,7 @@ class ReportLine(Shape):
 
 
 class Result(Shape):
-    """What a report says."""
+    """The content of a completed report."""
 
     start_date: date
     end_date: date

@@ -1,4 +1,4 @@
-"""What the store's HTTP services share beside the common package."""
+"""HTTP helpers that the store's services share, in addition to those in `ref_common`."""
 
 import secrets
 from collections.abc import Awaitable, Callable
@@ -25,34 +25,39 @@ _UNDOCUMENTED = {
 
 
 def offered(settings: Store, routes: list[Route]) -> list[Route]:
-    """All of these routes, or with DOCUMENTED_ONLY those that a store built to the document has."""
-    shut = _UNDOCUMENTED if settings.documented_only else set()
-    return [one for one in routes if not any((method, one.path) in shut for method in one.methods or ())]
+    """Return the routes to serve. With DOCUMENTED_ONLY, leave out those that hello-dd's test document lacks."""
+    disabled = _UNDOCUMENTED if settings.documented_only else set()
+    enabled_routes: list[Route] = []
+    for route in routes:
+        if not any((method, route.path) in disabled for method in route.methods or ()):
+            enabled_routes.append(route)
+    return enabled_routes
 
 
 def product_id(request: Request, code: str = "product_not_found") -> str:
-    """The product that the address names. Raises Refusal 404 for what cannot be the id of one."""
-    given = str(request.path_params["product_id"])
-    if not PRODUCT_ID.fullmatch(given):
-        raise Refusal(404, code, "There is no such product.", productId=given)
-    return given
+    """Return the product ID in the request's path. Raises a 404 `Refusal` with `code` if it is malformed."""
+    requested_id = str(request.path_params["product_id"])
+    if not PRODUCT_ID.fullmatch(requested_id):
+        raise Refusal(404, code, "There is no such product.", productId=requested_id)
+    return requested_id
 
 
 def health(settings: Store, ready: Ready) -> Callable[[Request], Awaitable[Response]]:
-    """The page /health of a service that cannot work without its database."""
+    """Return a /health handler that responds with 503 while the readiness check `ready` fails."""
 
-    async def page(_request: Request) -> Response:
+    async def handle_health(_request: Request) -> Response:
         if reason := await ready():
             raise Refusal(503, "unhealthy", "The service cannot work at the moment.", reason=reason)
         return answer(Health(status="healthy", service=settings.service_name, version=settings.service_version))
 
-    return page
+    return handle_health
 
 
 def admit_staff(request: Request, settings: Guarded) -> None:
-    """Raises Refusal 403 unless the request may simulate a failure."""
+    """Raise a 403 `Refusal` unless the request has the token for simulating failures."""
     if sabotaged("failure-mode-unguarded"):
         return
-    given, wanted = request.headers.get(TOKEN_HEADER, ""), settings.failure_mode_token.get_secret_value()
-    if not secrets.compare_digest(given.encode(), wanted.encode()):
+    sent_token = request.headers.get(TOKEN_HEADER, "")
+    expected_token = settings.failure_mode_token.get_secret_value()
+    if not secrets.compare_digest(sent_token.encode(), expected_token.encode()):
         raise Refusal(403, "failure_mode_forbidden", "Only staff may simulate failures.")

@@ -1,4 +1,4 @@
-"""The worker: makes stock reports, takes over those of a lost worker, and ends orders that were left behind."""
+"""The worker, which generates stock reports, retries those of dead workers, and cleans up abandoned orders."""
 
 import logging
 import time
@@ -27,35 +27,35 @@ from hello_dd.receipts import give_back
 from hello_dd.settings import Store
 from hello_dd.shapes import Products, ReportLine, Result, Sales, Totals
 
-CALL_S = 10.0  # the longest wait for an answer: no customer waits for the worker
-LOOK_S = 2.0  # between two looks for what was left behind; the gateway has given back its own by then
-HEARTBEAT_S = 1.0  # between two signs of life
-LOST_S = 5.0  # without one: what the worker did is taken over
-AT_ONCE = 4  # reports; each needs a database connection now and then
-ENDING_S = 3.0  # for reports that are being made when the worker ends; the next one makes them anew
-TAKING_OVER = 20_260_102  # number of the lock under which jobs are taken over; any other than the one of jobs.py
+CALL_S = 10.0  # the timeout of a call; generous, because no customer waits for the worker
+LOOK_S = 2.0  # the poll interval for abandoned work; by then the gateway has released its own orders' stock
+HEARTBEAT_S = 1.0
+LOST_S = 5.0  # a worker's jobs are retried after this long without a heartbeat
+AT_ONCE = 4  # concurrent reports; each occasionally needs a database connection
+ENDING_S = 3.0  # for running reports to finish at shutdown; the next worker retries the others
+TAKING_OVER = 20_260_102  # the ID of the advisory lock for retrying stalled jobs; it must differ from that in jobs.py
 REPORTS = Counter("report_jobs_total", "Reports by what became of them", ["status"])
 
 
 class Settings(Store):
-    """Of this program."""
+    """The worker's settings."""
 
     service_name: str = "gateway-worker"
     port: int = 8003
 
 
 class Reports:
-    """Made from the stock service's figures and the confirmed orders."""
+    """Generates reports from the stock service's data and the confirmed orders."""
 
     def __init__(self, settings: Settings, database: Database, inventory: Dependency) -> None:
-        self._most_attempts, self._database, self._inventory = settings.report_attempts, database, inventory
+        self._max_attempts, self._database, self._inventory = settings.report_attempts, database, inventory
         self._queue = Queue(database)
         self._queue.app.task(name=REPORT, retry=RetryStrategy(wait=1))(self.make)  # seconds until it is tried again
         for status in ("completed", "failed"):
-            REPORTS.labels(status)  # a figure that is missing could be read as zero
+            REPORTS.labels(status)  # export an explicit zero, since a missing series is ambiguous
 
     async def work(self) -> None:
-        """Make what was ordered, until the database goes."""
+        """Process queued report jobs until the database connection fails."""
         queue = await self._queue.opened()
         await queue.app.run_worker_async(
             concurrency=AT_ONCE,
@@ -68,38 +68,39 @@ class Reports:
         )
 
     async def take_over(self) -> None:
-        """Put back into the queue what workers had begun that are gone."""
+        """Requeue the jobs of workers that have stopped sending heartbeats."""
         queue = await self._queue.opened()
         async with self._database.transaction() as connection:
             cursor = await connection.execute("SELECT pg_try_advisory_xact_lock(%s) AS mine", [TAKING_OVER])
             row = await cursor.fetchone()
-            if row and row["mine"]:  # else another worker is doing it, and would see them a second time
+            if row and row["mine"]:  # otherwise another worker is doing this, and the jobs would be requeued twice
                 for job in await queue.app.job_manager.get_stalled_jobs(seconds_since_heartbeat=LOST_S):
                     await queue.app.job_manager.retry_job(job)
 
     async def make(self, job_id: str) -> None:
-        """One attempt; an exception asks for another one."""
-        if not (row := await self._begin(job_id)):
+        """Make one attempt to generate a report. If this raises, the queue retries the job."""
+        if not (row := await self._start_attempt(job_id)):
             return  # another worker has finished it
-        with _on_behalf_of(row, "report"):
-            told = {"job_id": job_id, "attempt": row["attempts"]}
-            log.event("report_started", "a report is being made", **told)
+        with _original_request_context(row, "report"):
+            log_fields = {"job_id": job_id, "attempt": row["attempts"]}
+            log.event("report_started", "a report is being made", **log_fields)
             if sabotaged("acked-first"):
-                await self._end(row, "completed")
+                await self._finish_attempt(row, "completed")
             try:
-                if row["attempts"] > self._most_attempts:
+                if row["attempts"] > self._max_attempts:
                     raise Refusal(500, "attempts_used", "The report was begun too often and never finished.")
-                result = await self._result(row)
+                result = await self._build_result(row)
             except Refusal as refusal:
-                if row["attempts"] < self._most_attempts:
+                if row["attempts"] < self._max_attempts:
                     raise
-                await self._end(row, "failed", error={"code": refusal.code, "message": refusal.message})
-                log.event("report_failed", refusal.message, logging.ERROR, **told)
+                await self._finish_attempt(row, "failed", error={"code": refusal.code, "message": refusal.message})
+                log.event("report_failed", refusal.message, logging.ERROR, **log_fields)
             else:
-                await self._end(row, "completed", result=result.model_dump(mode="json"))
-                log.event("report_finished", "a report is complete", **told)
+                await self._finish_attempt(row, "completed", result=result.model_dump(mode="json"))
+                log.event("report_finished", "a report is complete", **log_fields)
 
-    async def _begin(self, job_id: str) -> DictRow | None:
+    async def _start_attempt(self, job_id: str) -> DictRow | None:
+        """Mark a job as running, count the attempt, and return its row. Return None if the job is already finished."""
         async with self._database.transaction() as connection:
             cursor = await connection.execute(
                 "UPDATE orders.report_jobs"
@@ -109,8 +110,8 @@ class Reports:
             )
             return await cursor.fetchone()
 
-    async def _end(self, row: DictRow, status: str, result: Any = None, error: Any = None) -> None:
-        """Unless somebody else has made another attempt meanwhile."""
+    async def _finish_attempt(self, row: DictRow, status: str, result: Any = None, error: Any = None) -> None:
+        """Store a job's outcome, unless another worker has started a newer attempt."""
         async with self._database.transaction() as connection:
             cursor = await connection.execute(
                 "UPDATE orders.report_jobs SET status = %s, result = %s, error = %s, finished_at = now()"
@@ -119,9 +120,10 @@ class Reports:
             )
         REPORTS.labels(status).inc(cursor.rowcount)
 
-    async def _result(self, row: DictRow) -> Result:
-        until = time.monotonic() + CALL_S
-        products = (await self._inventory.ask(Products, "GET", "/api/v1/products", until=until)).products
+    async def _build_result(self, row: DictRow) -> Result:
+        """Compute a job's report from the current stock and the confirmed orders in its period."""
+        deadline = time.monotonic() + CALL_S
+        products = (await self._inventory.ask(Products, "GET", "/api/v1/products", until=deadline)).products
         async with self._database.transaction() as connection:
             cursor = await connection.execute(
                 "SELECT count(*) AS confirmed, coalesce(sum(total), 0.00) AS value FROM orders.orders"
@@ -148,19 +150,21 @@ class Reports:
 
 
 class Orders:
-    """Those that a gateway could not bring to an end."""
+    """Cleans up the orders that a gateway could not finish."""
 
     def __init__(self, settings: Settings, database: Database, inventory: Dependency) -> None:
-        self._abandoned = timedelta(seconds=settings.order_abandoned_s)
+        self._abandoned_after = timedelta(seconds=settings.order_abandoned_s)
         self._database, self._inventory = database, inventory
 
     async def settle(self) -> None:
-        """Fail those that are pending for too long, and give back what failed and refused ones may still hold."""
+        """Fail orders that have been pending too long, and release any stock that failed or rejected orders
+        still hold.
+        """
         async with self._database.transaction() as connection:
             await connection.execute(
                 "UPDATE orders.orders SET status = 'FAILED', failure_code = 'abandoned', updated_at = now()"
                 " WHERE status = 'PENDING' AND created_at < now() - %s",
-                [self._abandoned],
+                [self._abandoned_after],
             )
             cursor = await connection.execute(
                 "SELECT order_id, correlation_id, request_id, ARRAY("
@@ -170,12 +174,13 @@ class Orders:
                 " WHERE status IN ('REJECTED', 'FAILED') AND NOT compensated AND updated_at < now() - %s",
                 [timedelta(seconds=LOOK_S)],
             )
-            left_behind = await cursor.fetchall()
-        for order in left_behind:
-            with _on_behalf_of(order, "recovery"):
-                await self._give_back(order["order_id"], order["product_ids"])
+            unreleased_orders = await cursor.fetchall()
+        for order in unreleased_orders:
+            with _original_request_context(order, "recovery"):
+                await self._release_stock(order["order_id"], order["product_ids"])
 
-    async def _give_back(self, order_id: str, product_ids: list[str]) -> None:
+    async def _release_stock(self, order_id: str, product_ids: list[str]) -> None:
+        """Release an order's stock, and mark the order as compensated if that succeeds."""
         if not await give_back(self._inventory, order_id, product_ids, within_s=CALL_S):
             return
         async with self._database.transaction() as connection:
@@ -185,15 +190,15 @@ class Orders:
 
 
 @contextmanager
-def _on_behalf_of(row: DictRow, step: str) -> Iterator[None]:
-    """Work under the numbers and in the trace of the request that asked for it."""
-    before = present.set(Numbers(row["request_id"], row["correlation_id"]))
+def _original_request_context(row: DictRow, span_name: str) -> Iterator[None]:
+    """Run the block with the request IDs and the trace of the request that created this job or order."""
+    reset_token = present.set(Numbers(row["request_id"], row["correlation_id"]))
     parent = propagate.extract({"traceparent": row.get("traceparent") or ""})
     try:
-        with trace.get_tracer("service").start_as_current_span(step, parent, trace.SpanKind.CONSUMER):
+        with trace.get_tracer("service").start_as_current_span(span_name, parent, trace.SpanKind.CONSUMER):
             yield
     finally:
-        present.reset(before)
+        present.reset(reset_token)
 
 
 def main() -> None:

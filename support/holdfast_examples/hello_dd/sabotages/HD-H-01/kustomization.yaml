@@ -1,4 +1,4 @@
-# The same store under other names and labels: whoever knows them by heart does not find it.
+# The same store with other names and labels, to show that holdfast has none of them hard-coded.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 labels:
@@ -9,7 +9,7 @@ patches:
     patch: |
       - {op: replace, path: /metadata/labels/app, value: b-store}
       - {op: replace, path: /spec/template/metadata/labels/app, value: b-store}
-  # Names inside of settings are text, which kustomize leaves alone.
+  # kustomize does not rewrite names inside the values of settings.
   - patch: |
       apiVersion: v1
       kind: ConfigMap

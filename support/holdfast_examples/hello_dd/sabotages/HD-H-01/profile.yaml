@@ -1,4 +1,4 @@
-# What the store is called there.
+# The profile for the renamed store.
 cluster: {namespace: b-store}
 workloads:
   gateway: {deployment: b-api-gateway, service: b-api-gateway}

@@ -1,4 +1,4 @@
-# Everything but the price service, which never becomes ready.
+# Wait for everything except the price service, which never becomes ready.
 wait_for:
   - StatefulSet/postgres
   - Deployment/trace-store

@@ -1,4 +1,4 @@
-# The price service works, but nobody sends it anything: it never calls itself ready.
+# The price service works, but gets no traffic because its readiness probe never passes.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The store where Jaeger has not been added: no trace store, and no program exports spans.
+# The store without Jaeger: there is no trace store, and no service exports spans.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

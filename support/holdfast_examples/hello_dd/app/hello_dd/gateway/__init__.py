@@ -1,1 +1,1 @@
-"""The way into the store: product pages, orders, reports and a look at the services behind."""
+"""The store's API gateway: product pages, orders, reports, and a health check of the backend services."""

@@ -19,31 +19,32 @@ from hello_dd.web import offered
 
 
 class Settings(Guarded):
-    """Of this program."""
+    """The gateway's settings."""
 
     service_name: str = "api-gateway"
     port: int = 8000
 
 
 class Own:
-    """What the gateway says of itself: it serves on without its database and the services behind."""
+    """The gateway's own /health endpoint. The gateway keeps serving without its database or backend services."""
 
     def __init__(self, settings: Settings, database: Database, *services: Dependency) -> None:
         self._settings, self._database, self._services = settings, database, services
 
     async def health(self, _request: Request) -> Response:
-        """Always 200, with the reasons why not everything can be done."""
+        """Respond with 200, and list any reasons why the gateway is degraded."""
         states = {service.name: service.breaker.current_state for service in self._services if service.breaker}
         reasons = [f"{name} is left alone: {state}" for name, state in states.items() if state != "closed"]
-        reasons += [reason] if (reason := await self._database.ready()) else []
-        who = {"service": self._settings.service_name, "version": self._settings.service_version}
-        return JSONResponse({"status": "degraded" if reasons else "healthy", **who, "reasons": reasons})
+        if database_problem := await self._database.ready():
+            reasons.append(database_problem)
+        identity = {"service": self._settings.service_name, "version": self._settings.service_version}
+        return JSONResponse({"status": "degraded" if reasons else "healthy", **identity, "reasons": reasons})
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Settings.load()
-    service = web.Service(settings)  # ready without anybody else: customers get an answer in any case
+    service = web.Service(settings)  # no readiness check, so that customers get a response even if backends are down
     database = Database(settings, "orders")
     inventory = behind_breaker(settings, "inventory", settings.inventory_service_url)
     pricing = behind_breaker(settings, "pricing", settings.pricing_service_url)
@@ -58,10 +59,10 @@ def main() -> None:
         errors.refused = defects.naive_error
     if sabotaged("failures-uncounted"):
         web.REQUESTS = defects.OnlyGood(web.REQUESTS)  # type: ignore[assignment]
-    served = service.wrap(application(offered(settings, routes), database, inventory, pricing))
+    app = service.wrap(application(offered(settings, routes), database, inventory, pricing))
     if sabotaged("plain-logs"):
-        served = defects.plain_logs(served)
-    service.run((served, settings.port))
+        app = defects.plain_logs(app)
+    service.run((app, settings.port))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""One look at the health of all services behind; for staff also a failure that is simulated."""
+"""The health check of all backend services, which also lets staff simulate a failure."""
 
 import asyncio
 import time
@@ -14,22 +14,22 @@ from hello_dd.settings import Guarded
 from hello_dd.shapes import Health
 from hello_dd.web import TOKEN_HEADER, admit_staff
 
-SIMULATED = {"inventory": "?mode=error", "timeout": "?mode=slow"}  # what the stock service is asked to do
-STATUSES = {"breaker_open": "not_called", "timeout": "timeout"}  # of a service that failed; otherwise "failed"
+SIMULATED = {"inventory": "?mode=error", "timeout": "?mode=slow"}  # failure mode -> query for the stock service
+STATUSES = {"breaker_open": "not_called", "timeout": "timeout"}  # by failure reason; any other is "failed"
 
 
 class Cascade:
-    """Asks every service once."""
+    """The endpoint that checks each backend service once, without retries."""
 
     def __init__(self, settings: Guarded, *services: Dependency) -> None:
         self._settings, self._services = settings, services
 
     def routes(self) -> list[Route]:
-        """Where it is."""
+        """Return the route of the health check."""
         return [Route("/api/v1/health/cascade", self.look)]
 
     async def look(self, request: Request) -> Response:
-        """200 if all are healthy, else 503 that says which is not."""
+        """Respond with each service's health: 200 if all are healthy, and otherwise 503."""
         mode = request.query_params.get("failure_mode")
         if mode is not None:
             admit_staff(request, self._settings)
@@ -37,23 +37,24 @@ class Cascade:
                 message = "No such failure can be simulated."
                 raise Refusal(400, "unknown_failure_mode", message, allowed=list(SIMULATED))
         token = request.headers.get(TOKEN_HEADER, "")
-        looks = await asyncio.gather(*(self._ask(service, mode, token) for service in self._services))
-        services = {service.name: look for service, look in zip(self._services, looks, strict=True)}
-        if any(look["status"] != "healthy" for look in looks):
+        results = await asyncio.gather(*(self._check_service(service, mode, token) for service in self._services))
+        services = {service.name: result for service, result in zip(self._services, results, strict=True)}
+        if any(result["status"] != "healthy" for result in results):
             raise Refusal(503, "unhealthy", "Not every service is healthy.", services=services)
         return JSONResponse({"status": "healthy", "services": services})
 
-    async def _ask(self, service: Dependency, mode: str | None, token: str) -> dict[str, Any]:
-        began = time.monotonic()
+    async def _check_service(self, service: Dependency, mode: str | None, token: str) -> dict[str, Any]:
+        """Return a service's health status and response time. `mode` makes the stock service simulate a failure."""
+        started_at = time.monotonic()
         route, query, headers = "/health", "", dict[str, str]()
         if mode and service.name == "inventory":
             route, query, headers = "/health/simulate", SIMULATED[mode], {TOKEN_HEADER: token}
-        until = began + self._settings.call_timeout_s
+        deadline = started_at + self._settings.call_timeout_s
         try:
-            answer = await service.ask(Health, "GET", route, until=until, query=query, headers=headers, once=True)
-            status = answer.status
+            health = await service.ask(Health, "GET", route, until=deadline, query=query, headers=headers, once=True)
+            status = health.status
         except Failure as failure:
             status = STATUSES.get(failure.why, "failed")
         except Refusal:
             status = "failed"
-        return {"status": status, "durationMs": round((time.monotonic() - began) * 1000, 1)}
+        return {"status": status, "durationMs": round((time.monotonic() - started_at) * 1000, 1)}

@@ -1,4 +1,4 @@
-"""Orders: stored, reserved, priced and confirmed; or given back before the customer hears that it failed."""
+"""Stores, reserves, prices and confirms orders. A failed order releases its stock before the customer is told."""
 
 import asyncio
 import hashlib
@@ -26,47 +26,52 @@ from hello_dd.database import Database
 from hello_dd.receipts import give_back, receipt
 from hello_dd.shapes import Basket, Item, Price, Receipt, Reservation, Reserved
 
-# Orders that one instance carries out at the same moment, as many as the stock service has database connections: the
-# last of more would wait there for longer than a call may take.
+# The number of orders that one pod processes concurrently. It equals the stock service's database connections, because
+# further orders would queue there until their calls time out.
 AT_ONCE = 6
-PATIENCE = 3  # times the limit of a call, for reservations and prices together
-TWIN_S = 2.0  # for which an order waits for the one with the same key that came first
-LOOK_S = 0.1  # between two looks at it
+PATIENCE = 3  # an order's reservations and prices may together take this many call timeouts
+TWIN_S = 2.0  # how long an order waits for an earlier one with the same idempotency key
+LOOK_S = 0.1  # the poll interval during that wait
 UNAVAILABLE = "orders_unavailable"
 ORDERS = Counter("business_orders_created_total", "Orders by what became of them", ["status"])
-# Whether the customer was refused -> status of the order, event and its level.
+# Whether the error is a 4xx -> the order's status, the log event and the log level.
 ENDS = {True: ("REJECTED", "order_refused", logging.WARNING), False: ("FAILED", "order_failed", logging.ERROR)}
 
 
 class Orders:
-    """Taken and looked up."""
+    """The endpoints that place and read orders."""
 
     def __init__(self, database: Database, inventory: Dependency, pricing: Dependency, call_timeout_s: float) -> None:
-        self._database, self._inventory, self._pricing, self._limit_s = database, inventory, pricing, call_timeout_s
-        self._room = asyncio.Semaphore(AT_ONCE)
+        self._database, self._inventory, self._pricing, self._call_timeout_s = (
+            database,
+            inventory,
+            pricing,
+            call_timeout_s,
+        )
+        self._order_slots = asyncio.Semaphore(AT_ONCE)
         for status in ("CONFIRMED", "REJECTED", "FAILED"):
-            ORDERS.labels(status)  # a figure that is missing could be read as zero
+            ORDERS.labels(status)  # export an explicit zero, since a missing series is ambiguous
 
     def routes(self) -> list[Route]:
-        """Where they are."""
+        """Return the routes of the order endpoints."""
         return [
             Route("/api/v1/orders", self.place, methods=["POST"]),
             Route("/api/v1/orders/{order_id}", self.look_up),
         ]
 
     async def look_up(self, request: Request) -> Response:
-        """An order by its number."""
+        """Respond with the order whose ID is in the path, or with 404."""
         order_id = request.path_params["order_id"]
-        found = None
+        order = None
         if ACCEPTED.fullmatch(order_id):
             async with self._database.transaction(UNAVAILABLE) as connection:
-                found = await receipt(connection, order_id)
-        if not found:
+                order = await receipt(connection, order_id)
+        if not order:
             raise Refusal(404, "order_not_found", "There is no such order.", orderId=order_id)
-        return _told(found, 200)
+        return _receipt_response(order, 200)
 
     async def place(self, request: Request) -> Response:
-        """An order; sent again with the same key, the answer of the first time."""
+        """Place an order. If its idempotency key is already confirmed, respond with the original receipt."""
         if sabotaged("simulated-checkout"):
             return defects.simulated_checkout(await request.body())
         basket, key = await read(request, Basket), request.headers.get("idempotency-key")
@@ -77,78 +82,87 @@ class Orders:
         if sabotaged("key-ignored"):
             key = None
         order_id = f"ORD-{uuid4()}"
-        if before := await self._store(order_id, basket, key):
-            return _told(before, 201, {"idempotency-replayed": "true"})
-        async with self._room:
-            return _told(await self._carry_out(order_id, basket), 201)
+        if earlier_receipt := await self._store_pending(order_id, basket, key):
+            return _receipt_response(earlier_receipt, 201, {"idempotency-replayed": "true"})
+        async with self._order_slots:
+            return _receipt_response(await self._process(order_id, basket), 201)
 
-    async def _store(self, order_id: str, basket: Basket, key: str | None) -> Receipt | None:
-        """Store a new order as pending; if its key is taken, return what has been confirmed under it."""
-        fingerprint, until = _fingerprint(basket), time.monotonic() + TWIN_S
+    async def _store_pending(self, order_id: str, basket: Basket, key: str | None) -> Receipt | None:
+        """Store a new order as pending and return None, or return the receipt of an earlier order with the
+        same key.
+        """
+        fingerprint, deadline = _fingerprint(basket), time.monotonic() + TWIN_S
         while True:
             async with self._database.transaction(UNAVAILABLE) as connection:
-                if await _insert(connection, order_id, basket, key, fingerprint):
+                if await _insert_order(connection, order_id, basket, key, fingerprint):
                     return None
                 cursor = await connection.execute(
                     "SELECT order_id, status, basket_hash FROM orders.orders"
                     " WHERE idempotency_key = %s AND status IN ('PENDING', 'CONFIRMED')",
                     [key],
                 )
-                first = await cursor.fetchone()
-                if first and first["basket_hash"] != fingerprint:
+                earlier = await cursor.fetchone()
+                if earlier and earlier["basket_hash"] != fingerprint:
                     raise Refusal(409, "idempotency_conflict", "This key belongs to another order.")
-                if first and first["status"] == "CONFIRMED":
-                    return await receipt(connection, first["order_id"])
-            if first and time.monotonic() > until:
+                if earlier and earlier["status"] == "CONFIRMED":
+                    return await receipt(connection, earlier["order_id"])
+            if earlier and time.monotonic() > deadline:
                 raise Refusal(409, "order_in_progress", "This order is still being worked on.")
             await asyncio.sleep(LOOK_S)
 
-    async def _carry_out(self, order_id: str, basket: Basket) -> Receipt:
-        until, held = time.monotonic() + PATIENCE * self._limit_s, list[str]()
+    async def _process(self, order_id: str, basket: Basket) -> Receipt:
+        """Reserve and price each item, then confirm the order. If a call fails, abort the order and raise."""
+        deadline = time.monotonic() + PATIENCE * self._call_timeout_s
+        reserved_ids: list[str] = []
         try:
             for item in basket.items:
-                held.append(item.product_id)  # from now on, even if no answer comes
-                await self._reserve(order_id, item, until)
-            prices = [await self._price(item, until) for item in basket.items]
+                reserved_ids.append(item.product_id)  # it may get reserved even if no response arrives
+                await self._reserve(order_id, item, deadline)
+            prices = [await self._fetch_price(item, deadline) for item in basket.items]
         except Refusal as refusal:
-            await self._give_up(order_id, held, refusal)
+            await self._abort(order_id, reserved_ids, refusal)
         confirmed = await self._confirm(order_id, prices)
         ORDERS.labels("CONFIRMED").inc()
         log.event("order_confirmed", "the order is confirmed", order_id=order_id, code="")
         return confirmed
 
-    async def _reserve(self, order_id: str, item: Item, until: float) -> None:
-        wanted = Reservation(order_id=order_id, product_id=item.product_id, quantity=item.quantity)
-        await self._inventory.ask(Reserved, "POST", "/api/v1/stock/reserve", until=until, body=wanted)
+    async def _reserve(self, order_id: str, item: Item, deadline: float) -> None:
+        """Reserve one item of an order in the stock service."""
+        reservation = Reservation(order_id=order_id, product_id=item.product_id, quantity=item.quantity)
+        await self._inventory.ask(Reserved, "POST", "/api/v1/stock/reserve", until=deadline, body=reservation)
 
-    async def _price(self, item: Item, until: float) -> Price:
+    async def _fetch_price(self, item: Item, deadline: float) -> Price:
         route = "/api/v1/prices/{product_id}"
-        return await self._pricing.ask(Price, "GET", route, until=until, product_id=item.product_id)
+        return await self._pricing.ask(Price, "GET", route, until=deadline, product_id=item.product_id)
 
-    async def _give_up(self, order_id: str, held: list[str], why: Refusal) -> NoReturn:
-        """Write down that the order is over, give back what it holds, and only then tell the customer."""
-        if why.code in ("product_not_found", "insufficient_stock"):
-            held.pop()  # the stock service has refused it
-        refusal = _for_customers(why)
+    async def _abort(self, order_id: str, reserved_ids: list[str], cause: Refusal) -> NoReturn:
+        """Mark the order as rejected or failed, release its stock, and only then raise the error for the customer."""
+        if cause.code in ("product_not_found", "insufficient_stock"):
+            reserved_ids.pop()  # the stock service rejected the last reservation
+        refusal = _customer_error(cause)
         status, event, level = ENDS[refusal.status < 500]
         async with self._database.transaction(UNAVAILABLE) as connection:
             await connection.execute(
                 "UPDATE orders.orders SET status = %s, failure_code = %s, compensated = %s, updated_at = now()"
                 " WHERE order_id = %s AND status = 'PENDING'",
-                [status, refusal.code, not held, order_id],
+                [status, refusal.code, not reserved_ids, order_id],
             )
         ORDERS.labels(status).inc()
         log.event(event, refusal.message, level, order_id=order_id, code=refusal.code)
-        if held and (
-            sabotaged("release-not-sent") or await give_back(self._inventory, order_id, held, within_s=self._limit_s)
+        if reserved_ids and (
+            sabotaged("release-not-sent")
+            or await give_back(self._inventory, order_id, reserved_ids, within_s=self._call_timeout_s)
         ):
             async with self._database.transaction(UNAVAILABLE) as connection:
                 await connection.execute("UPDATE orders.orders SET compensated = true WHERE order_id = %s", [order_id])
         refusal.details = {**refusal.details, "orderId": order_id, "orderStatus": status}
-        raise refusal from why
+        raise refusal from cause
 
     async def _confirm(self, order_id: str, prices: list[Price]) -> Receipt:
-        """Raises Refusal 503 without `orderStatus` if nobody can know whether it was written."""
+        """Commit the confirmation, and return the receipt.
+
+        Raises a 503 `Refusal` without `orderStatus` if it is unknown whether the commit succeeded.
+        """
         async with self._database.transaction(UNAVAILABLE) as connection:
             confirmed = await _write_confirmation(connection, order_id, prices)
             if sabotaged("confirm-before-commit"):
@@ -157,15 +171,16 @@ class Orders:
         return confirmed
 
     async def _confirm_late(self, order_id: str, prices: list[Price]) -> None:
+        """Write the confirmation after the response has been sent, for the sabotage confirm-before-commit."""
         async with self._database.transaction(UNAVAILABLE) as connection:
             await _write_confirmation(connection, order_id, prices)
 
 
-async def _insert(
+async def _insert_order(
     connection: AsyncConnection[DictRow], order_id: str, basket: Basket, key: str | None, fingerprint: str
 ) -> bool:
-    """Whether the order could be stored: no other one has its key."""
-    numbers = present.get()
+    """Insert a pending order and its items. Return False if another order has the same idempotency key."""
+    request_ids = present.get()
     cursor = await connection.execute(
         "INSERT INTO orders.orders"
         " (order_id, customer_id, status, idempotency_key, basket_hash, correlation_id, request_id)"
@@ -176,8 +191,8 @@ async def _insert(
             basket.customer_id,
             key,
             fingerprint,
-            numbers and numbers.correlation_id,
-            numbers and numbers.request_id,
+            request_ids.correlation_id if request_ids else None,
+            request_ids.request_id if request_ids else None,
         ],
     )
     if not cursor.rowcount:
@@ -192,6 +207,7 @@ async def _insert(
 
 
 async def _write_confirmation(connection: AsyncConnection[DictRow], order_id: str, prices: list[Price]) -> Receipt:
+    """Store the prices and the total, mark the order as confirmed, and return its receipt."""
     await connection.execute(
         "UPDATE orders.order_items SET unit_price = price"
         " FROM unnest(%s::text[], %s::numeric[]) AS prices (product, price)"
@@ -205,35 +221,35 @@ async def _write_confirmation(connection: AsyncConnection[DictRow], order_id: st
         [prices[0].currency, order_id, order_id],
     )
     confirmed = await receipt(connection, order_id)
-    if not cursor.rowcount or confirmed is None:  # it took so long that the worker has given it up
+    if not cursor.rowcount or confirmed is None:  # the worker has already failed the order as abandoned
         message = "The order took too long and was given up."
         raise Refusal(503, UNAVAILABLE, message, orderId=order_id, orderStatus="FAILED")
     return confirmed
 
 
 def _fingerprint(basket: Basket) -> str:
-    """Equal for equal baskets of a customer."""
+    """Return a hash of the customer and the items, to detect an idempotency key that is reused for another order."""
     return hashlib.sha256(basket.model_dump_json().encode()).hexdigest()
 
 
-def _for_customers(why: Refusal) -> Refusal:
-    """What a service has refused, in the words of the store; what went wrong stays as it is."""
-    product_id, left = why.details.get("productId"), why.details.get("available")
-    match why.code:
+def _customer_error(cause: Refusal) -> Refusal:
+    """Translate a backend's 4xx error into the error that the customer sees. A 5xx error is returned unchanged."""
+    product_id, left = cause.details.get("productId"), cause.details.get("available")
+    match cause.code:
         case "insufficient_stock":
-            refusal = Refusal(400, why.code, f"Only {left} pieces of {product_id} are left.")
+            refusal = Refusal(400, cause.code, f"Only {left} pieces of {product_id} are left.")
         case "product_not_found" | "price_not_found":
             refusal = Refusal(400, "unknown_product", f"There is no product {product_id}.")
-        case _ if why.status < 500:
+        case _ if cause.status < 500:
             return Refusal(503, UNAVAILABLE, "The order could not be carried out.")
         case _:
-            return why
-    refusal.details = why.details
+            return cause
+    refusal.details = cause.details
     return refusal
 
 
-def _told(found: Receipt, status: int, headers: dict[str, str] | None = None) -> Response:
-    """An order as JSON; `failure` only if there is one."""
-    place = {"location": f"/api/v1/orders/{found.order_id}"} if status == 201 else {}
-    body = found.model_dump_json(exclude_defaults=True)
-    return Response(body, status, place | (headers or {}), "application/json")
+def _receipt_response(order: Receipt, status: int, headers: dict[str, str] | None = None) -> Response:
+    """Return an order as a JSON response. The field `failure` is left out unless the order has failed."""
+    location_header = {"location": f"/api/v1/orders/{order.order_id}"} if status == 201 else {}
+    body = order.model_dump_json(exclude_defaults=True)
+    return Response(body, status, location_header | (headers or {}), "application/json")

@@ -1,4 +1,4 @@
-"""What customers see of products: stock and price, each from the service that knows it."""
+"""Product pages, which combine the stock from the stock service with the price from the price service."""
 
 import asyncio
 import time
@@ -17,102 +17,115 @@ from hello_dd.calls import Dependency
 from hello_dd.shapes import Price, Prices, Product, ProductIds, Products, Shape
 from hello_dd.web import product_id
 
-PATIENCE = 1.8  # times the limit of a call: a first attempt and most of a second one
+PATIENCE = 1.8  # a page may take this many call timeouts: a first attempt and most of a retry
 Part = dict[str, Any]
 S = TypeVar("S")
 T = TypeVar("T")
 
 
 class Pages:
-    """One product or several."""
+    """The endpoints that show one product or several."""
 
     def __init__(self, inventory: Dependency, pricing: Dependency, call_timeout_s: float) -> None:
-        self._inventory, self._pricing, self._limit_s = inventory, pricing, PATIENCE * call_timeout_s
+        self._inventory, self._pricing, self._timeout_s = inventory, pricing, PATIENCE * call_timeout_s
 
     def routes(self) -> list[Route]:
-        """Where they are."""
+        """Return the routes of the product endpoints."""
         return [
             Route("/api/v1/products/bulk-check", self.several, methods=["POST"]),
             Route("/api/v1/products/{product_id}", self.one),
         ]
 
     async def one(self, request: Request) -> Response:
-        """A product's page."""
-        wanted = product_id(request)
+        """Respond with one product's stock and price."""
+        requested_id = product_id(request)
         if sabotaged("slow-tail"):
             await defects.one_in_ten_waits()
         if sabotaged("page-cache"):
-            return JSONResponse(await defects.kept(wanted, self._page))
-        return JSONResponse(await self._page(wanted))
+            return JSONResponse(await defects.kept(requested_id, self._load_page))
+        return JSONResponse(await self._load_page(requested_id))
 
-    async def _page(self, wanted: str) -> Part:
-        until, asked = time.monotonic() + self._limit_s, wanted
+    async def _load_page(self, requested_id: str) -> Part:
+        """Fetch a product's stock and price concurrently. If one of them fails, mark the page as degraded."""
+        deadline, queried_id = time.monotonic() + self._timeout_s, requested_id
         if sabotaged("one-in-eight-wrong"):
-            asked = defects.one_in_eight(wanted)
-        stock, price = await _both(
-            self._inventory.ask(Product, "GET", "/api/v1/products/{product_id}", until=until, product_id=asked),
-            self._pricing.ask(Price, "GET", "/api/v1/prices/{product_id}", until=until, product_id=asked),
+            queried_id = defects.one_in_eight(requested_id)
+        stock, price = await _gather_results(
+            self._inventory.ask(Product, "GET", "/api/v1/products/{product_id}", until=deadline, product_id=queried_id),
+            self._pricing.ask(Price, "GET", "/api/v1/prices/{product_id}", until=deadline, product_id=queried_id),
         )
         if isinstance(stock, Refusal) and stock.code == "product_not_found":
-            raise Refusal(404, stock.code, f"There is no product {wanted}.", productId=wanted)
+            raise Refusal(404, stock.code, f"There is no product {requested_id}.", productId=requested_id)
         if sabotaged("invented-goods"):
-            stock = defects.made_up_stock(wanted) if isinstance(stock, Refusal) else stock
-            price = defects.made_up_price(wanted) if isinstance(price, Refusal) else price
-        _not_without_both(stock, price)
-        page: Part = {"productId": wanted, "inventory": _part(stock), "pricing": _part(price)}
+            stock = defects.made_up_stock(requested_id) if isinstance(stock, Refusal) else stock
+            price = defects.made_up_price(requested_id) if isinstance(price, Refusal) else price
+        _require_stock_or_price(stock, price)
+        page: Part = {"productId": requested_id, "inventory": _render_section(stock), "pricing": _render_section(price)}
         if sabotaged("no-price-part"):
             page["pricing"] = None
         return page | {"degraded": isinstance(stock, Refusal) or isinstance(price, Refusal)}
 
     async def several(self, request: Request) -> Response:
-        """Up to 100 products, with one call to each service."""
-        wanted = await read(request, ProductIds)
-        ids = list(dict.fromkeys(wanted.product_ids))  # each once, in the order first named
+        """Respond with the stock and prices of up to 100 products, using one call to each service."""
+        body = await read(request, ProductIds)
+        ids = list(dict.fromkeys(body.product_ids))  # remove duplicates, and keep the order
         if sabotaged("bulk-one-by-one"):
-            return JSONResponse(await defects.one_by_one(ids, self._page))
-        until, asked = time.monotonic() + self._limit_s, ProductIds(product_ids=ids)
-        stock, prices = await _both(
-            self._inventory.ask(Products, "POST", "/api/v1/products/bulk", until=until, body=asked),
-            self._pricing.ask(Prices, "POST", "/api/v1/prices/bulk", until=until, body=asked),
+            return JSONResponse(await defects.one_by_one(ids, self._load_page))
+        deadline, query = time.monotonic() + self._timeout_s, ProductIds(product_ids=ids)
+        stock, prices = await _gather_results(
+            self._inventory.ask(Products, "POST", "/api/v1/products/bulk", until=deadline, body=query),
+            self._pricing.ask(Prices, "POST", "/api/v1/prices/bulk", until=deadline, body=query),
         )
-        _not_without_both(stock, prices)
-        in_stock = stock if isinstance(stock, Refusal) else {one.product_id: one for one in stock.products}
-        priced = prices if isinstance(prices, Refusal) else {one.product_id: one for one in prices.prices}
-        results = [_result(one, in_stock, priced) for one in ids]
+        _require_stock_or_price(stock, prices)
+        stock_by_id = stock if isinstance(stock, Refusal) else {item.product_id: item for item in stock.products}
+        price_by_id = prices if isinstance(prices, Refusal) else {price.product_id: price for price in prices.prices}
+        results = [_bulk_entry(requested_id, stock_by_id, price_by_id) for requested_id in ids]
         return JSONResponse({"results": results, "count": len(results)})
 
 
-def _result(wanted: str, in_stock: Mapping[str, Product] | Refusal, priced: Mapping[str, Price] | Refusal) -> Part:
-    if not isinstance(in_stock, Refusal) and wanted not in in_stock:
-        return {"productId": wanted, "status": "not_found", "inventory": None, "pricing": None}
+def _bulk_entry(
+    requested_id: str, stock_by_id: Mapping[str, Product] | Refusal, price_by_id: Mapping[str, Price] | Refusal
+) -> Part:
+    """Return one product's entry in a bulk response. A `Refusal` in place of a mapping means that its
+    service failed.
+    """
+    if not isinstance(stock_by_id, Refusal) and requested_id not in stock_by_id:
+        return {"productId": requested_id, "status": "not_found", "inventory": None, "pricing": None}
     unpriced = Refusal(404, "price_not_found", "This product has no price.")
-    stock = in_stock if isinstance(in_stock, Refusal) else in_stock[wanted]
-    price = priced if isinstance(priced, Refusal) else priced.get(wanted, unpriced)
+    stock = stock_by_id if isinstance(stock_by_id, Refusal) else stock_by_id[requested_id]
+    price = price_by_id if isinstance(price_by_id, Refusal) else price_by_id.get(requested_id, unpriced)
     status = "degraded" if isinstance(stock, Refusal) or isinstance(price, Refusal) else "ok"
-    return {"productId": wanted, "status": status, "inventory": _part(stock), "pricing": _part(price)}
+    return {
+        "productId": requested_id,
+        "status": status,
+        "inventory": _render_section(stock),
+        "pricing": _render_section(price),
+    }
 
 
-def _part(found: Shape | Refusal) -> Part:
-    """A part that is missing has a reason and no figure."""
-    if isinstance(found, Refusal):
-        return {"status": "unavailable", "error": {"code": found.code, "message": found.message}}
-    return {"status": "ok", **found.model_dump(mode="json")}
+def _render_section(result: Shape | Refusal) -> Part:
+    """Return the stock or price section of a page. After an error, it has the reason and no values."""
+    if isinstance(result, Refusal):
+        return {"status": "unavailable", "error": {"code": result.code, "message": result.message}}
+    return {"status": "ok", **result.model_dump(mode="json")}
 
 
-def _not_without_both(stock: object, price: object) -> None:
+def _require_stock_or_price(stock: object, price: object) -> None:
+    """Raise a 503 `Refusal` if both the stock call and the price call failed."""
     if isinstance(stock, Refusal) and isinstance(price, Refusal):
         raise Refusal(503, "dependencies_unavailable", "Neither stock nor prices can be shown at the moment.")
 
 
-async def _both(stock: Awaitable[S], price: Awaitable[T]) -> tuple[S | Refusal, T | Refusal]:
-    """Both at the same time; a refusal of one does not touch the other."""
+async def _gather_results(stock: Awaitable[S], price: Awaitable[T]) -> tuple[S | Refusal, T | Refusal]:
+    """Await both calls concurrently, and return the result or error of each. One failing does not cancel the other."""
     if sabotaged("one-after-another"):
-        return await _or_refusal(stock), await _or_refusal(price)
-    return await asyncio.gather(_or_refusal(stock), _or_refusal(price))
+        return await _result_or_error(stock), await _result_or_error(price)
+    return await asyncio.gather(_result_or_error(stock), _result_or_error(price))
 
 
-async def _or_refusal(answer: Awaitable[T]) -> T | Refusal:
+async def _result_or_error(call: Awaitable[T]) -> T | Refusal:
+    """Await a call, and return its `Refusal` instead of raising it."""
     try:
-        return await answer
+        return await call
     except Refusal as refusal:
         return refusal

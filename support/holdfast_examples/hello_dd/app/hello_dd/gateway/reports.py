@@ -1,4 +1,4 @@
-"""Stock reports: ordered here, made by the worker."""
+"""Accepts requests for stock reports, which the worker generates."""
 
 import re
 from uuid import uuid4
@@ -20,21 +20,21 @@ JOB_ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
 class Reports:
-    """Taken and looked up."""
+    """The endpoints that request reports and read their status."""
 
     def __init__(self, database: Database) -> None:
         self._database, self._queue = database, Queue(database)
 
     def routes(self) -> list[Route]:
-        """Where they are."""
+        """Return the routes of the report endpoints."""
         return [
             Route("/api/v1/reports/generate", self.order, methods=["POST"]),
             Route("/api/v1/reports/status/{job_id}", self.look_up),
         ]
 
     async def order(self, request: Request) -> Response:
-        """Accept a report; what was not accepted is never made."""
-        wanted, job_id, numbers = await read(request, ReportOrder), str(uuid4()), calls.headers()
+        """Queue a report job, and respond with 202 and its status URL. A rejected report is never generated."""
+        report, job_id, context_headers = await read(request, ReportOrder), str(uuid4()), calls.headers()
         queue = await self._queue.opened()
         async with self._database.transaction(UNAVAILABLE) as connection:
             await connection.execute(
@@ -43,23 +43,23 @@ class Reports:
                 " VALUES (%s, %s, %s, %s, 'pending', %s, %s, %s)",
                 [
                     job_id,
-                    wanted.report_type,
-                    wanted.start_date,
-                    wanted.end_date,
-                    numbers.get("x-correlation-id"),
-                    numbers.get("x-request-id"),
-                    numbers.get("traceparent"),
+                    report.report_type,
+                    report.start_date,
+                    report.end_date,
+                    context_headers.get("x-correlation-id"),
+                    context_headers.get("x-request-id"),
+                    context_headers.get("traceparent"),
                 ],
             )
         try:
             await queue.app.configure_task(REPORT).defer_async(job_id=job_id)
-        except ConnectorException as lost:
-            raise Refusal(503, UNAVAILABLE, SENTENCES[UNAVAILABLE]) from lost
+        except ConnectorException as error:
+            raise Refusal(503, UNAVAILABLE, SENTENCES[UNAVAILABLE]) from error
         accepted = ReportAccepted(job_id=job_id, status="pending", status_url=f"/api/v1/reports/status/{job_id}")
         return answer(accepted, 202)
 
     async def look_up(self, request: Request) -> Response:
-        """How far a report is, and the report itself."""
+        """Respond with a report's status, and its result if it is complete."""
         job_id, row = request.path_params["job_id"], None
         if JOB_ID.fullmatch(job_id):
             async with self._database.transaction(UNAVAILABLE) as connection:
