@@ -91,7 +91,7 @@ def all_follow_within(limit: float) -> ComplaintMatcher[Followed]:
         problems = []
         never_wrote = [f"{pod.name} ({pod.told})" for pod in results.follows if pod.seconds is None]
         if never_wrote:
-            problems.append(f"pods cannot write, although the new primary accepts writes: {', '.join(never_wrote)}")
+            problems.append(f"these pods confirm no write although the new primary does: {', '.join(never_wrote)}")
         for pod in results.follows:
             if pod.seconds is not None and pod.seconds > limit:
                 problems.append(f"{pod.name} first wrote {pod.seconds:.1f} s after the new primary took over")

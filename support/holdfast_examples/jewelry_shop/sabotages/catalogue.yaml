@@ -167,7 +167,7 @@
   kind: switch
   change: "pin_leader_address: the application keeps using the primary's address from its startup"
   must_fail: [JS-505, JS-507]
-  named_cause: "pods cannot write, although the new primary accepts writes"
+  named_cause: "pods confirm no write although the"
   origin: general
   steps: [{switch: pin_leader_address}]
 - id: JS-S-26
@@ -654,7 +654,7 @@
   kind: live
   change: "the quorum is 4, but there are only three Sentinels"
   must_fail: [RD-102, RD-103, RD-106]
-  named_cause: "4 must agree, and so many cannot be reached"
+  named_cause: "has no quorum: 4 must agree"
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
   steps:
@@ -684,7 +684,7 @@
   kind: live
   change: "the quorum is 3, so all three Sentinels must agree"
   must_fail: [RD-106]
-  named_cause: "3 must agree, and so many cannot be reached"
+  named_cause: "has no quorum: 3 must agree"
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
   steps:

@@ -272,7 +272,7 @@ CASES: dict[str, Callable[[], Case]] = {
     "following": lambda: Case(
         following.all_follow_within(10),
         following.Followed([FOLLOW]),
-        (following.Followed([replace(FOLLOW, seconds=None, told="read-only")]), "pods cannot write"),
+        (following.Followed([replace(FOLLOW, seconds=None, told="read-only")]), "pods confirm no write"),
         (following.Followed([replace(FOLLOW, seconds=11.0)]), "wrote 11.0 s after"),
         (following.Followed([replace(FOLLOW, same_life=False)]), "django-a was restarted"),
         (following.Followed([]), "no pods"),
