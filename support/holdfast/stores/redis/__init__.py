@@ -1,1 +1,4 @@
-"""Redis and its forks: alone, with replicas, under Sentinel or an operator, or in Cluster mode."""
+"""Support for Redis and its forks: standalone, replicated, managed by Sentinel or an operator, or in Cluster mode.
+
+This package calls the primary the "master", as Redis's own commands, replies and logs do.
+"""

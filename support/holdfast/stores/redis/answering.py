@@ -1,4 +1,4 @@
-"""What servers and Sentinels have in common: how they are signed in to and asked."""
+"""The base class that logs in to Redis servers and Sentinels and sends them commands, and parsers for the replies."""
 
 from __future__ import annotations
 
@@ -15,79 +15,93 @@ from holdfast.scenario.platform.workloads import Workload
 from holdfast.stores.redis import authentication
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 
-ASK_S = 3.0  # a server that is well answers in milliseconds; a paused one must not hold up the view of the others
-_PLAIN_S = 1.0
+ASK_S = 3.0  # a healthy server responds in milliseconds, and a paused one must not delay the queries to the others
+_PLAINTEXT_TIMEOUT_S = 1.0
 
 
 class Answering(Workload):
-    """A workload that speaks RESP."""
+    """A workload whose pods speak RESP, the Redis protocol."""
 
     system: Installation
     entry: RedisSection | SentinelSection
-    keys = ""  # what stands before its keys in the profile
+    keys = ""  # the prefix of this workload's keys in the profile, such as "sentinel."
 
     @cached_property
     def password(self) -> str:
-        """What opens it; empty when it wants none."""
+        """The password to log in with, or an empty string if none is required."""
         return password_of(self, self.entry.password)
 
     @cached_property
     def login(self) -> Mapping[str, Any]:
-        """As the observer takes it."""
+        """The user, password and TLS settings, in the format that the observer expects."""
         return {"password": self.password, "user": self.entry.user, "tls": tls_of(self, self.entry.tls)}
 
     @cached_property
     def access(self) -> Access:
-        """Whether its pods let the suite in."""
+        """The checker that distinguishes pods that are down from pods that block holdfast's connections."""
         return Access(self, self.entry.port, f"{self.keys}port", authentication.PLAIN.format(keys=self.keys))
 
     def ask(
         self, host: str, *commands: Sequence[str], port: int = 0, within: float = ASK_S, node: str | None = None
     ) -> list[Any]:
-        """Commands on one connection. ObserverError: no answer; RespError: refused."""
-        where = (host, port or self.entry.port, self.password)
-        return self.system.observer.ask_redis(*where, commands, login=self.login, within=within, node=node)
+        """Send commands from the observer over one connection, and return their replies.
+
+        Raise ObserverError if the server does not respond in `within` seconds, and RespError for an error reply.
+        """
+        return self.system.observer.ask_redis(
+            host, port or self.entry.port, self.password, commands, login=self.login, within=within, node=node
+        )
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
+        """Send PING, and return a description of the failure, or an empty string if the reply is PONG."""
         try:
-            asked = self.ask(ip, ["PING"], port=port, within=within)
+            replies = self.ask(ip, ["PING"], port=port, within=within)
         except (ObserverError, RespError) as error:
             return self.why_silent(ip, ip, error)
-        return "" if str(asked[0]).upper() in ("PONG", "TRUE") else f"answers {asked[0]!r}"
+        return "" if str(replies[0]).upper() in ("PONG", "TRUE") else f"replies to PING with {replies[0]!r}"
 
-    def why_silent(self, who: str, ip: str, error: ObserverError | RespError) -> str:
-        """A server's failure in words. AccessDenied: if it refuses the suite, and an error of the observer itself."""
+    def why_silent(self, server_name: str, ip: str, error: ObserverError | RespError) -> str:
+        """Describe a failed query, as a phrase that follows the server's name.
+
+        Raise AccessDenied if the error shows that the profile's login or TLS settings are wrong. Re-raise an error of
+        the observer itself.
+        """
         if isinstance(error, RespError):
-            authentication.demand(self.name, who, self.keys, error, proven=self.access.proven, user=self.entry.user)
+            authentication.demand(
+                self.name, server_name, self.keys, error, proven=self.access.proven, user=self.entry.user
+            )
         elif not isinstance(error, ServerUnreachable):
             raise error
-        elif self.entry.tls and not self.access.proven and self._speaks_plain(ip):
-            raise access_denied(self.name, f"{who} speaks no TLS", f"Remove the key `{self.keys}tls` from the profile.")
-        return f"does not answer: {error}"
+        elif self.entry.tls and not self.access.proven and self._responds_without_tls(ip):
+            remedy = f"Remove `{self.keys}tls` from the profile."
+            raise access_denied(self.name, f"{server_name} does not use TLS", remedy)
+        return f"does not respond: {error}"
 
-    def _speaks_plain(self, ip: str) -> bool:
-        """A plain server waits for the end of the TLS hello as if it hung."""
+    def _responds_without_tls(self, ip: str) -> bool:
+        """Return whether the server responds without TLS. To a TLS client, such a server seems to hang."""
         try:
             with contextlib.suppress(RespError):
-                self.system.observer.ask_redis(ip, self.entry.port, "", [["PING"]], within=_PLAIN_S)
+                self.system.observer.ask_redis(ip, self.entry.port, "", [["PING"]], within=_PLAINTEXT_TIMEOUT_S)
         except ObserverError:
             return False
         return True
 
 
 def facts_of(info: Any) -> dict[str, str]:
-    """INFO as a table, whether it comes as text or was read already."""
+    """Parse an INFO reply into a dict of strings. The reply may be raw text or an already parsed mapping."""
     if isinstance(info, Mapping):
-        return {str(key): _flat(value) for key, value in info.items()}
+        return {str(key): _format_info_value(value) for key, value in info.items()}
     return dict(line.split(":", 1) for line in str(info).splitlines() if ":" in line)
 
 
-def _flat(value: Any) -> str:
+def _format_info_value(value: Any) -> str:
+    """Format a parsed INFO value as Redis prints it, with a nested mapping as `key=value,key=value`."""
     return ",".join(f"{key}={entry}" for key, entry in value.items()) if isinstance(value, Mapping) else str(value)
 
 
-def pairs_of(answer: Any) -> dict[str, str]:
-    if isinstance(answer, Mapping):
-        return {str(key): str(value) for key, value in answer.items()}
-    words = [str(word) for word in answer]
-    return dict(zip(words[::2], words[1::2], strict=False))
+def pairs_of(reply: Any) -> dict[str, str]:
+    """Convert a reply of alternating names and values, such as that of CONFIG GET, into a dict of strings."""
+    if isinstance(reply, Mapping):
+        return {str(key): str(value) for key, value in reply.items()}
+    items = [str(item) for item in reply]
+    return dict(zip(items[::2], items[1::2], strict=False))

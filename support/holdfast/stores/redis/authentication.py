@@ -8,47 +8,78 @@ from holdfast.base.errors import AccessDenied
 from holdfast.failover.access import access_denied
 from holdfast.observer.observer import RespError
 
-PLAIN = "If it speaks TLS, say so: `{keys}tls: true`, or with `certificate` and `key` if it wants a client's."
-_USER = "If the ACL user `default` is off, name another (key `{keys}user`){needs}."
-_NEEDS = ", who may run INFO, GET, MGET, SET and WAIT on the keys of `key_prefix`"  # at a server, not at a Sentinel
-# What the server answers -> what that means, and the remedy. The first that fits counts.
-_REFUSALS = {
-    r"NOAUTH": ("wants a password", "Name the Secret that has it, as <secret>/<key> (key `{keys}password`). " + _USER),
+PLAIN = (
+    "If the server uses TLS, set `{keys}tls: true` in the profile. "
+    "If it requires a client certificate, set `certificate` and `key` under `{keys}tls`."
+)
+_USER_REMEDY = "If the ACL user `default` is disabled, set `{keys}user` to another user{permissions}."
+_SERVER_PERMISSIONS = " who may run INFO, GET, MGET, SET and WAIT on the keys under `key_prefix`"  # not for Sentinels
+# A pattern for an error reply -> its meaning and its remedy. The first match wins.
+_ACCESS_ERRORS = {
+    r"NOAUTH": (
+        "requires a password",
+        "Set `{keys}password` in the profile to the Secret that holds it, as <secret>/<key>. " + _USER_REMEDY,
+    ),
     r"WRONGPASS|ERR invalid password": (
         "does not accept the password",
-        "Name the Secret that has the right one, as <secret>/<key> (key `{keys}password`). " + _USER,
+        "Set `{keys}password` in the profile to the Secret with the correct one, as <secret>/<key>. " + _USER_REMEDY,
     ),
     r"ERR .*(without any password configured|no password is set)": (
-        "wants no password",
-        "Remove the key `{keys}password` from the profile.",
+        "has no password configured",
+        "Remove `{keys}password` from the profile.",
     ),
-    r"NOPERM.*\bkeys?\b": ("forbids the suite's keys", "Name a prefix that {user} may use (key `key_prefix`)."),
-    r"NOPERM": ("forbids a command", "Allow it: ACL SETUSER {user} +{command}"),
-    r"DENIED": ("is in protected mode", "Set `requirepass`, and name its Secret (key `{keys}password`)."),
+    r"NOPERM.*\bkeys?\b": (
+        "denies access to holdfast's test keys",
+        "Set `key_prefix` in the profile to a prefix that the ACL user {user} may use.",
+    ),
+    r"NOPERM": ("forbids a command that holdfast needs", "Allow it: ACL SETUSER {user} +{command}"),
+    r"DENIED": (
+        "is in protected mode",
+        "Set `requirepass` on the server, and set `{keys}password` in the profile to the Secret with that password.",
+    ),
     r"ERR No such master": (
         "monitors no master of this name",
-        "Put in the name that SENTINEL MASTERS shows (key `sentinel.master`).",
+        "Set `sentinel.master` in the profile to the name that SENTINEL MASTERS shows.",
     ),
-    r"ERR unknown command .(?i:sentinel)": ("is no Sentinel", "Name the port of the Sentinels (key `sentinel.port`)."),
-    r"ERR This instance has cluster support disabled": ("is not in Cluster mode", "Remove the key `cluster`."),
-    r"ERR [Uu]nknown (sentinel )?(sub)?command": ("does not know a command", "Take back its `rename-command`."),
+    r"ERR unknown command .(?i:sentinel)": (
+        "is not a Sentinel",
+        "Set `sentinel.port` in the profile to the port of the Sentinels.",
+    ),
+    r"ERR This instance has cluster support disabled": ("is not in Cluster mode", "Remove `cluster` from the profile."),
+    r"ERR [Uu]nknown (sentinel )?(sub)?command": (
+        "does not recognise a command that holdfast needs",
+        "Remove the `rename-command` directive for that command.",
+    ),
 }
 
 
-def demand(name: str, who: str, keys: str, error: RespError, *, proven: bool, user: str = "") -> None:
-    """AccessDenied: if an error says that the suite may not ask. `keys`: what stands before its keys in the profile.
+def demand(
+    store_name: str, server_name: str, profile_prefix: str, error: RespError, *, proven: bool, user: str = ""
+) -> None:
+    """Raise AccessDenied if an error reply means that holdfast's login or permissions are wrong.
 
-    `proven`: all have let it in before, so that a server which refuses now has come back with other settings.
+    Nothing is raised if `proven`, which means that every server has accepted holdfast before. A server that rejects
+    it now has restarted with different settings, and that is the platform's failure.
     """
-    if not proven and (found := denial(name, who, error, user, keys)):
-        raise found from error
+    if not proven and (access_error := denial(store_name, server_name, error, user, profile_prefix)):
+        raise access_error from error
 
 
-def denial(name: str, who: str, error: RespError, user: str, keys: str = "") -> AccessDenied | None:
-    """What an error means for the suite's access; None if it is about something else."""
-    named = re.search(r"run the '([^']+)' command", str(error))
-    filled = {"user": user or "default", "command": named[1] if named else "<command>", "needs": "" if keys else _NEEDS}
-    for words, (meaning, remedy) in _REFUSALS.items():
-        if re.match(words, str(error)):
-            return access_denied(name, f"{who} {meaning} ({error})", remedy.format(keys=keys, **filled))
+def denial(
+    store_name: str, server_name: str, error: RespError, user: str, profile_prefix: str = ""
+) -> AccessDenied | None:
+    """Convert an error reply into an AccessDenied with a remedy. Return None if the error is not about access.
+
+    `profile_prefix` goes before the profile keys in the remedy: "sentinel." for a Sentinel, and empty for a server.
+    """
+    command = re.search(r"run the '([^']+)' command", str(error))
+    for pattern, (meaning, template) in _ACCESS_ERRORS.items():
+        if re.match(pattern, str(error)):
+            remedy = template.format(
+                keys=profile_prefix,
+                user=user or "default",
+                command=command[1] if command else "<command>",
+                permissions="" if profile_prefix else _SERVER_PERMISSIONS,
+            )
+            return access_denied(store_name, f"{server_name} {meaning} ({error})", remedy)
     return None

@@ -1,7 +1,7 @@
-"""The commands that the fixes in rules.py need: they change the running servers, then the start-up configuration.
+"""Builds the commands for the fixes in rules.py. They change the running servers, then the startup configuration.
 
-A server that starts with `appendonly yes` and has no such file comes back empty. So no command restarts one before
-that file is written, and none restarts one whose data would not outlive it.
+A server that starts with `appendonly yes` but has no append-only file comes back empty. So no command restarts a server
+before that file is written, or if the restart would lose its data.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from holdfast.stores.redis.configuration import Configuration
 
 Changes = Mapping[Rule, Callable[[Finding], Sequence[Change]]]
 
-_SAVE = ("cli SAVE | grep -q OK", 'cat "$(get dbfilename)"')
-# A server that appends disregards its snapshot, but takes the same bytes for its append-only file.
-_RESTORE = (
+_SAVE_SCRIPT = ("cli SAVE | grep -q OK", 'cat "$(get dbfilename)"')
+# With `appendonly yes` a server ignores its snapshot file, but it loads the same bytes from its append-only file.
+_RESTORE_SCRIPT = (
     "cat > restored.rdb",
     'on="$(get appendonly)" aof="$(get appendfilename)" parts="$(get appenddirname)"',
     'cli CONFIG SET save "" | grep -q OK',
@@ -37,12 +37,12 @@ _RESTORE = (
     "echo restored",
     "cli SHUTDOWN NOSAVE",
 )
-_STARTS = re.compile(r"(?:redis|valkey)-server (?:-|[\w/.-]+\.conf)(?= |$)", re.MULTILINE)
+_SERVER_COMMAND = re.compile(r"(?:redis|valkey)-server (?:-|[\w/.-]+\.conf)(?= |$)", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
 class Servers:
-    """The servers or the Sentinels of one workload."""
+    """Builds the commands that reconfigure the Redis servers or Sentinels of one workload."""
 
     workload: DeclaredWorkload
     container: Json
@@ -51,17 +51,19 @@ class Servers:
 
     @property
     def configuration(self) -> Configuration:
+        """The startup settings of the container, as read from the manifests."""
         return Configuration(self.workload, self.container, sentinel=self.sentinel)
 
     @property
     def on_volume(self) -> bool:
-        """Whether its `dir` outlives the pod; where the manifests do not name it, whether anything does."""
-        mounts, folder = self.workload.lasting_paths(self.container), self.configuration.folder
+        """Whether Redis's `dir` is on a persistent volume. If `dir` is unknown, any such volume counts."""
+        mounts = self.workload.lasting_paths(self.container)
+        folder = self.configuration.folder
         return any(not folder or PurePosixPath(folder).is_relative_to(mount) for mount in mounts)
 
     @property
     def shared(self) -> set[str]:
-        """The names of its ConfigMaps that other workloads with a volume mount too."""
+        """The names of this workload's ConfigMaps that another workload with a persistent volume also mounts."""
         mounted_by_others: set[str] = set()
         for other in workloads(self.workload.around):
             for container in other.containers:
@@ -70,96 +72,140 @@ class Servers:
         return mounted_by_others & self.workload.sources(self.container).config_maps().keys()
 
     def on_each(self, script: str) -> str:
-        """Return the commands that run a script in each pod, with the client as `cli`; none if its login is unknown."""
+        """Return a shell command that runs a script in every pod, or an empty string if the Redis login is unknown.
+
+        The script can call the logged-in Redis client as `cli`.
+        """
         cli = self.configuration.client(port_of(self.container, self.port))
         if not cli:
             return ""
         pods = sorted(pod["metadata"]["name"] for pod in self.workload.pods)
-        words = ("-c", self.container["name"], "--", "sh", "-c", f'cli() {{ {cli} "$@"; }}; {script}')
-        return all_of(*(kubectl(self.workload.around.name, "exec", pod, *words) for pod in pods))
+        exec_args = ("-c", self.container["name"], "--", "sh", "-c", f'cli() {{ {cli} "$@"; }}; {script}')
+        return all_of(*(kubectl(self.workload.around.name, "exec", pod, *exec_args) for pod in pods))
 
     def lasting(self, settings: Mapping[str, str], *, restart: bool) -> str | None:
-        """The command that puts these where it starts from; None when that place is not known, or not to be patched.
+        """Return a command that writes the settings into the startup configuration, so that they survive a restart.
 
-        `restart`: whether its pods may be replaced for that.
+        Return None if that configuration cannot be located or safely patched. `restart` says whether the command may
+        replace the pods.
         """
-        commands = [self._lasting(name, value, restart=restart) for name, value in settings.items()]
+        commands = [self._persist_setting_command(name, value, restart=restart) for name, value in settings.items()]
         return None if self.workload.others or None in commands else all_of(*map(str, commands))
 
-    def _lasting(self, name: str, value: str, *, restart: bool) -> str | None:
+    def _persist_setting_command(self, name: str, value: str, *, restart: bool) -> str | None:
+        """Return a command that writes one setting into the container's arguments, script or ConfigMap.
+
+        Return an empty string if the setting is already there, and None if there is no safe command.
+        """
         if self.configuration.stated(name) == value:
             return ""
-        workload, sources = self.workload, self.workload.sources(self.container)
+        workload = self.workload
+        sources = workload.sources(self.container)
         # In the rolling update of a Deployment, two servers would write to one volume.
         restart &= workload.kind == "StatefulSet" or workload.body["spec"].get("strategy", {}).get("type") == "Recreate"
         texts = {f"configmap/{key}": text for key, text in sources.config_maps().items()}
         texts[kubectl_target(workload)] = sources.command
-        setting = re.compile(rf"(?<!SET )(?<!set )\b{name} \w+")
-        occurrences = {(where, line) for where, text in texts.items() for line in setting.findall(text)}
-        occurrences = {
-            (where, line) for where, line in occurrences if line != f"{name} {value}"
-        } or occurrences  # an argument may override a file
-        flag = f"--{name}" in self.container.get("args", []) or f"--{name}" in self.container.get("command", [])
-        if flag or (
-            not occurrences
-            and not self.sentinel
-            and (start.directives(sources) is not None or self.configuration.is_stock)
-        ):
-            return self._appended(f"--{name}", value) if restart else None
-        if name == "appendonly" and self.shared:  # their servers have no file yet
+
+        directive = f"{name} {value}"
+        occurrences = set(_find_matches(re.compile(rf"(?<!SET )(?<!set )\b{name} \w+"), texts))
+        # An argument may override a file that already has the right value, so prefer the lines that differ.
+        differing = {(target, line) for target, line in occurrences if line != directive}
+        occurrences = differing or occurrences
+
+        flag = f"--{name}"
+        has_flag = flag in self.container.get("args", []) or flag in self.container.get("command", [])
+        if has_flag or (not occurrences and self._accepts_arguments()):
+            return self._append_arguments_command(flag, value) if restart else None
+        if name == "appendonly" and self.shared:  # the other workloads' servers have no append-only file yet
             return None
         if len(occurrences) == 1:
-            return self._replaced(*occurrences.pop(), f"{name} {value}", restart=restart)
-        starts = [(where, line) for where, text in texts.items() for line in _STARTS.findall(text)]
-        whole = "\n".join(texts.values())
-        if len(starts) == 1 == whole.count(starts[0][1]) and not self.sentinel and name not in whole:
-            return self._replaced(*starts[0], f"{starts[0][1]} --{name} {value}", restart=restart)
-        return None
+            target, line = occurrences.pop()
+            return self._replace_text_command(target, line, directive, restart=restart)
 
-    def _appended(self, *words: str) -> str:
-        """To its arguments, of which the last counts."""
+        server_commands = _find_matches(_SERVER_COMMAND, texts)
+        all_text = "\n".join(texts.values())
+        if len(server_commands) != 1 or self.sentinel or name in all_text:
+            return None
+        target, line = server_commands[0]
+        if all_text.count(line) != 1:
+            return None
+        return self._replace_text_command(target, line, f"{line} {flag} {value}", restart=restart)
+
+    def _accepts_arguments(self) -> bool:
+        """Return whether arguments that are added to the container are known to reach a Redis server."""
+        if self.sentinel:
+            return False
+        return start.directives(self.workload.sources(self.container)) is not None or self.configuration.is_stock
+
+    def _append_arguments_command(self, *arguments: str) -> str:
+        """Return a command that appends to the container's arguments, and waits for the rollout.
+
+        Redis uses the last value of a repeated option, so earlier ones need not be removed.
+        """
         workload = self.workload
         key = "args" if "args" in self.container or "command" not in self.container else "command"
-        place = f"/spec/template/spec/containers/{workload.template['containers'].index(self.container)}/{key}"
-        first = [] if key in self.container else [{"op": "add", "path": place, "value": []}]
-        added = [{"op": "add", "path": f"{place}/-", "value": word} for word in words]
-        return all_of(
-            patch(workload.around.name, kubectl_target(workload), [*first, *added], "json"), wait_for_rollout(workload)
-        )
+        index = workload.template["containers"].index(self.container)
+        path = f"/spec/template/spec/containers/{index}/{key}"
+        operations: list[Json] = []
+        if key not in self.container:
+            operations.append({"op": "add", "path": path, "value": []})
+        for argument in arguments:
+            operations.append({"op": "add", "path": f"{path}/-", "value": argument})
+        patch_command = patch(workload.around.name, kubectl_target(workload), operations, "json")
+        return all_of(patch_command, wait_for_rollout(workload))
 
-    def _replaced(self, target: str, old: str, new: str, *, restart: bool) -> str | None:
-        """By a pipe: a patch would have to repeat the whole file or script, which may hold a password."""
-        workload, in_template = self.workload, target == kubectl_target(self.workload)
+    def _replace_text_command(self, target: str, old: str, new: str, *, restart: bool) -> str | None:
+        """Return a command that replaces text in a ConfigMap or the workload, or None if `target` may not be edited.
+
+        It pipes the object through sed: a patch would have to repeat the whole file or script, which may hold a
+        password.
+        """
+        workload = self.workload
+        in_template = target == kubectl_target(workload)
         body = workload.body if in_template else workload.around.index("configmaps").by_name[target.partition("/")[2]]
         if (in_template and not restart) or find_keeper(body) or body.get("immutable"):
             return None
         read = kubectl(workload.around.name, "get", target, "-o", "json")
-        edit, write = shlex.join(["sed", f"s|{old}|{new}|g"]), kubectl(workload.around.name, "replace", "-f", "-")
+        edit = shlex.join(["sed", f"s|{old}|{new}|g"])
+        write = kubectl(workload.around.name, "replace", "-f", "-")
         return all_of(f"{read} | {edit} | {write}", wait_for_rollout(workload) if in_template else "")
 
     def set(self, rule: Rule, text: str, script: str, settings: Mapping[str, str], *, restart: bool) -> list[Change]:
         """Return the changes that run `script` in each server, and then make the `settings` survive a restart."""
         prefix = "sentinel " if self.sentinel else ""
         lines = " and ".join(f"`{prefix}{name} {value}`" for name, value in settings.items())
-        later = f"Then set {lines} in the configuration with which it starts: a restart brings that back."
+        persist_advice = f"Then set {lines} in the startup configuration, or the next restart will undo the change."
         if "appendonly" in settings and (shared := ", ".join(sorted(self.shared))):
-            later += f" Before that, let every other server that starts from the ConfigMap {shared} write its file."
-        live = self.on_each(script)
-        at_source = change_at_source(self.workload, rule, later)
-        lasting = self.lasting(settings, restart=restart) if live and not at_source else None
-        if lasting is None:
-            return [Change(text, live, recipe=f"{rule.code}-live"), at_source or Change(later)]
-        in_words = f"{text} {later}"
-        if kubectl_target(self.workload) in lasting:
+            persist_advice += (
+                f" Before that, make sure that every other server that uses the ConfigMap {shared} "
+                "has written its append-only file."
+            )
+        live_command = self.on_each(script)
+        at_source = change_at_source(self.workload, rule, persist_advice)
+        persist_command = self.lasting(settings, restart=restart) if live_command and not at_source else None
+        if persist_command is None:
+            return [Change(text, live_command, recipe=f"{rule.code}-live"), at_source or Change(persist_advice)]
+        full_advice = f"{text} {persist_advice}"
+        if kubectl_target(self.workload) in persist_command:
             text += f" This replaces its pods.{manual_rollout_warning(self.workload)}"
-        return [Change(text, all_of(live, lasting), recipe=f"{rule.code}-lasting", in_words=in_words)]
+        return [
+            Change(text, all_of(live_command, persist_command), recipe=f"{rule.code}-lasting", in_words=full_advice)
+        ]
 
     def data(self, need_volume: Sequence[Rule]) -> Data:
         """Return the scripts that save and restore the data. They are empty if the client's login is unknown."""
         save = restore = ""
         if cli := self.configuration.client(port_of(self.container, self.port)):
             preamble = f'cli() {{ {cli} "$@"; }}; get() {{ cli CONFIG GET "$1" | tail -n 1; }}; cd "$(get dir)"'
-            save = " && ".join([preamble, *_SAVE])
-            restore = " && ".join([preamble, *_RESTORE])
+            save = " && ".join([preamble, *_SAVE_SCRIPT])
+            restore = " && ".join([preamble, *_RESTORE_SCRIPT])
         remark = ", and restarts its container (exit code 137 is fine)"
         return Data(self.on_volume, self.container["name"], "rdb", save, restore, remark, need_volume)
+
+
+def _find_matches(pattern: re.Pattern[str], texts: Mapping[str, str]) -> list[tuple[str, str]]:
+    """Search texts that are keyed by kubectl target, and return a (target, matched text) pair for every match."""
+    matches: list[tuple[str, str]] = []
+    for target, text in texts.items():
+        matches.extend((target, match) for match in pattern.findall(text))
+    return matches

@@ -1,4 +1,4 @@
-"""Queries a Redis for its master and replicas: its servers, and its Sentinels or its way in."""
+"""Finds the master and replicas of an in-cluster Redis by querying its servers, Sentinels and write endpoints."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from holdfast.scenario.platform.store_abilities import EstimatesTakeover, Remove
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis import authentication, shards
-from holdfast.stores.redis import keys as own_keys
+from holdfast.stores.redis import keys as test_keys
 from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
 from holdfast.stores.redis.answering import facts_of as facts_of
 from holdfast.stores.redis.faults import ClientsPaused
@@ -48,209 +48,270 @@ from holdfast.stores.redis.view import (
 )
 from holdfast.verdicts import recovery_budget
 
-_NOT_PASSED_ON = re.compile(r"(unknown|unsupported) command", re.IGNORECASE)
+_UNSUPPORTED_COMMAND = re.compile(r"(unknown|unsupported) command", re.IGNORECASE)
 SERVER = Processes(
     "cache",
     """cache() { first=$(listener); tree "${first:-$(root '(redis|valkey|keydb)-server|dragonfly')}"; }""",
 )
-_REPLICA = re.compile(r"slave\d+")
-_HELD_S = 1.0  # a paused server does not answer at all, any other within milliseconds
+_REPLICA_FIELD = re.compile(r"slave\d+")
+_PAUSE_TIMEOUT_S = 1.0  # a paused server does not respond at all, and any other responds within milliseconds
 
 
 class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
-    """One Redis of the profile."""
+    """A Redis that runs in the Kubernetes cluster, as described by one entry of the profile."""
 
     entry: RedisSection
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        self._ways = {way: PrimaryService(self, way.name, way.word) for way in self.entry.ways if way.port}
-        self._shard = frozenset[str]()  # in Cluster mode: the pods that have the suite's keys, as last seen
+        self._ways = {
+            endpoint: PrimaryService(self, endpoint.name, endpoint.word)
+            for endpoint in self.entry.ways
+            if endpoint.port
+        }
+        self._shard_pods = frozenset[str]()  # in Cluster mode: the pods that last held the shard with holdfast's keys
 
     @classmethod
     def processes_of(cls, entry: WorkloadSection) -> Sequence[Processes]:
-        """The server, also of a fork."""
+        """Return the processes that faults send signals to: the server of Redis or one of its forks."""
         del entry
         return (SERVER,)
 
     @property
     def sentinel(self) -> SentinelSection:
-        """Raises Unknown when the profile names no Sentinels."""
+        """The `sentinel` section of the profile. Raises Unknown if there is none."""
         if self.entry.sentinel is None:
-            raise Unknown(f"the profile names no Sentinels for {self.name} (key `sentinel`)")
+            raise Unknown(f"the profile has no `sentinel` section for {self.name}")
         return self.entry.sentinel
 
     @cached_property
     def sentinels(self) -> Sentinels:
-        """Its Sentinels, under the profile's name for them."""
+        """The workload of the Sentinels that monitor this Redis."""
         names = [name for name, entry in self.system.profile.entries.items() if entry is self.sentinel]
         return self.system.the(Sentinels, names[0])
 
     def key(self, name: str) -> str:
-        """One of the suite's own."""
-        return f"{self.entry.key_prefix}{shards.TAG if self.entry.cluster else ''}{name}"
+        """Return the full name of a test key: the profile's prefix, the hash tag in Cluster mode, and `name`."""
+        hash_tag = shards.TAG if self.entry.cluster else ""
+        return f"{self.entry.key_prefix}{hash_tag}{name}"
 
     def view(self) -> CacheView:
-        """Queries all servers and Sentinels. Raises AccessDenied if they keep holdfast out."""
-        servers = [self._server(pod) for pod in self.pods() if not pod.leaving]
+        """Query the state of all servers and Sentinels. Raise AccessDenied if they deny holdfast access."""
+        servers = [self._query_server(pod) for pod in self.pods() if not pod.leaving]
         if self.entry.sentinel:
-            return self._watched(servers)
-        self.access.judge([one.pod for one in servers], _errors(servers))
+            return self._view_with_sentinels(servers)
+        self.access.judge([server.pod for server in servers], _errors_by_pod(servers))
         if self.entry.cluster:
-            view = shards.view_of(servers, self._shard, fails_over=bool(self.entry.failover))
-            self._shard = self._shard if view.gaps and self._shard else frozenset(one.pod.name for one in view.servers)
+            view = shards.view_of(servers, self._shard_pods, fails_over=bool(self.entry.failover))
+            if not view.gaps or not self._shard_pods:
+                self._shard_pods = frozenset(server.pod.name for server in view.servers)
             return view
         if not self.entry.way_in:
-            return CacheView(servers, [], 0, next((one.pod.name for one in servers if one.role == "master"), ""))
-        return CacheView(servers, [], 0, *self.reached(servers))
+            master_name = next((server.pod.name for server in servers if server.role == "master"), "")
+            return CacheView(servers, [], 0, master_name)
+        write_target, problems = self.reached(servers)
+        return CacheView(servers, [], 0, write_target, problems)
 
-    def _watched(self, servers: Sequence[Server]) -> CacheView:
-        if sum(one.role == "master" for one in servers) > 1:  # breaks the promise, even if others are unreachable
+    def _view_with_sentinels(self, servers: Sequence[Server]) -> CacheView:
+        """Query the Sentinels, and combine their replies with the servers' states. May raise AccessDenied."""
+        if sum(server.role == "master" for server in servers) > 1:  # breaks the promise, even if others are unreachable
             return CacheView(servers, self.sentinels.views(), self.sentinel.quorum)
-        watchers = self.watchers()
-        self.aliases |= {short_name(w.master): one.pod.name for one in servers for w in watchers if w.names(one)}
-        missed = [
-            one.pod.name for one in servers if any(w.misses_master and names_pod(w.master, one.pod) for w in watchers)
-        ]
-        # If no server answers and the Sentinels cannot reach the master either, it is down, not firewalled.
-        lost = any(one.misses_master for one in watchers) and (not missed or all(one.error for one in servers))
-        down = [one.pod.name for one in servers] if lost else missed
-        self.access.judge([one.pod for one in servers], _errors(servers), down=down)
-        return CacheView(servers, watchers, self.sentinel.quorum)
+        sentinels = self.watchers()
+        without_master = [sentinel for sentinel in sentinels if sentinel.misses_master]
+        aliases: dict[str, str] = {}
+        down: list[str] = []
+        for server in servers:
+            for sentinel in sentinels:
+                if sentinel.names(server):
+                    aliases[short_name(sentinel.master)] = server.pod.name
+            if any(names_pod(sentinel.master, server.pod) for sentinel in without_master):
+                down.append(server.pod.name)
+        self.aliases |= aliases
+        # If no server responds and the Sentinels cannot reach the master either, Redis is down, not firewalled.
+        if without_master and (not down or all(server.error for server in servers)):
+            down = [server.pod.name for server in servers]
+        self.access.judge([server.pod for server in servers], _errors_by_pod(servers), down=down)
+        return CacheView(servers, sentinels, self.sentinel.quorum)
 
-    def reached(self, servers: Sequence[Server], through: Way | None = None) -> tuple[str, list[str]]:
-        """The server to which a way in leads, by default the first, and what is wrong with that way."""
-        through = through or next(iter(self._ways))
-        way_in, way = self._ways[through], through.name
-        behind = way_in.look()
-        if not behind.proxied:
-            there = [one for one in servers if one.pod.ip in behind.addresses]
-            if there[1:]:
-                names = ", ".join(one.pod.name for one in there if one.role != "master")
-                return "", [f"the Service {way} also leads to {names}; name the master's (key `writes_to`)"]
-            return "".join(one.pod.name for one in there), []
+    def reached(self, servers: Sequence[Server], endpoint: Way | None = None) -> tuple[str, list[str]]:
+        """Return the name of the pod that a write endpoint routes to, and the problems with that endpoint.
+
+        The name is empty if no single pod was identified. `endpoint` defaults to the first in the profile.
+        """
+        endpoint = endpoint or next(iter(self._ways))
+        service = self._ways[endpoint]
+        backends = service.look()
+        if not backends.proxied:
+            selected = [server for server in servers if server.pod.ip in backends.addresses]
+            if len(selected) > 1:
+                names = ", ".join(server.pod.name for server in selected if server.role != "master")
+                remedy = "set `writes_to` in the profile to a Service that selects only the master"
+                return "", [f"the Service {endpoint.name} also routes to {names}; {remedy}"]
+            return selected[0].pod.name if selected else "", []
         try:
-            process = self.process_at(f"{way}.{self.system.namespace}", through.port)
+            run_id = self.process_at(f"{endpoint.name}.{self.system.namespace}", endpoint.port)
         except (ObserverError, RespError) as error:
             if is_own_trouble(error):
                 raise
-            way_in.demand_access(behind, str(error))
-            if not (isinstance(error, RespError) and _NOT_PASSED_ON.search(str(error))):
-                return "", [f"no server answers through {through.word}: {error}"]
-            process = ""
-        if not process and any(one.process for one in servers):
-            seen = f"{through.word} does not pass INFO on, so the server behind it is not known"
-            raise access_denied(self.name, seen, "Leave it out of `writes_to` in the profile.")
-        named = next((one.pod.name for one in servers if one.process == process), "")
-        if servers and not named and not _errors(servers):
-            way_in.refuse_stranger()
-        way_in.proven = True
-        return named, []
+            service.demand_access(backends, str(error))
+            if not (isinstance(error, RespError) and _UNSUPPORTED_COMMAND.search(str(error))):
+                return "", [f"no server responds through {endpoint.word}: {error}"]
+            run_id = ""
+        if not run_id and any(server.process for server in servers):
+            symptom = f"{endpoint.word} does not forward INFO, so holdfast cannot identify the server behind it"
+            raise access_denied(self.name, symptom, "Remove this endpoint from `writes_to` in the profile.")
+        pod_name = next((server.pod.name for server in servers if server.process == run_id), "")
+        if servers and not pod_name and not _errors_by_pod(servers):
+            service.refuse_stranger()
+        service.proven = True
+        return pod_name, []
 
     def demand_own_ways(self, servers: Sequence[Server]) -> None:
-        """AccessDenied: if a way in would take writes to a server outside this store."""
-        for way, way_in in self._ways.items():
-            way_in.demand_no_neighbour()
-            self.reached(servers, way)
+        """Raise AccessDenied if a write endpoint routes to a server that does not belong to this store."""
+        for endpoint, service in self._ways.items():
+            service.demand_no_neighbour()
+            self.reached(servers, endpoint)
 
     def watchers(self) -> list[SentinelView]:
-        """Queries each Sentinel. Raises AccessDenied if they keep holdfast out."""
-        watchers = self.sentinels.views()
-        self.sentinels.access.judge([one.pod for one in watchers], _errors(watchers))
-        return watchers
+        """Query the state of each Sentinel. Raise AccessDenied if they deny holdfast access."""
+        sentinels = self.sentinels.views()
+        self.sentinels.access.judge([sentinel.pod for sentinel in sentinels], _errors_by_pod(sentinels))
+        return sentinels
 
     def ask_server(
         self, pod: Pod, *commands: Sequence[str], within: float = ASK_S, node: str | None = None
     ) -> list[Any]:
-        """Commands to one server on one connection. ObserverError: no answer; RespError: refused."""
-        first = [["READONLY"]] if self.entry.cluster else []  # or a replica would send readers to its master
-        return self.ask(pod.ip, *first, *commands, within=within, node=node)[len(first) :]
+        """Send commands to one server over one connection, and return their replies.
+
+        Raise ObserverError if the server does not respond, and RespError for an error reply.
+        """
+        preamble = [["READONLY"]] if self.entry.cluster else []  # otherwise a replica redirects reads to its master
+        replies = self.ask(pod.ip, *preamble, *commands, within=within, node=node)
+        return replies[len(preamble) :]
 
     def ask_sentinel(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
-        """Commands to one Sentinel on one connection. ObserverError: no answer; RespError: refused."""
+        """Send commands to one Sentinel over one connection, and return their replies.
+
+        Raise ObserverError if the Sentinel does not respond, and RespError for an error reply.
+        """
         return self.sentinels.ask(pod.ip, *commands)
 
     def demand_rights(self, master: Pod) -> None:
-        """AccessDenied: if its ACL user may not do what the writers do. Nothing is written: there is no such key."""
-        waits = [["WAIT", "0", "1"]] if self.entry.failover else []
-        key = self.key(own_keys.unused_name())
+        """Raise AccessDenied if the ACL user may not run the commands that the write probes need.
+
+        Nothing is written, because SET XX has no effect on a key that does not exist.
+        """
+        wait_commands = [["WAIT", "0", "1"]] if self.entry.failover else []
+        key = self.key(test_keys.unused_name())
         try:
-            self.ask(master.ip, ["SET", key, "", "XX"], ["MGET", key], *waits)
-        except (ObserverError, RespError) as error:  # whatever else is wrong, the writers measure it
+            self.ask(master.ip, ["SET", key, "", "XX"], ["MGET", key], *wait_commands)
+        except (ObserverError, RespError) as error:  # the write probes will record any other failure
             if isinstance(error, RespError) and error.code == "NOPERM":
                 authentication.demand(self.name, master.name, "", error, proven=False, user=self.entry.user)
 
     def remove(self, keys: Sequence[str]) -> None:
-        """Some of the suite's own, at the master. Raises Unknown without one, else as `ask_server`."""
-        own_keys.delete(partial(self.ask_server, self.leading_pod()), keys)
+        """Delete these test keys on the master. Raise Unknown if there is no master.
+
+        ObserverError and RespError are passed on.
+        """
+        test_keys.delete(partial(self.ask_server, self.leading_pod()), keys)
 
     def setting(self, pod: Pod, name: str) -> str | None:
-        """By CONFIG GET; None where that is renamed or forbidden, or does not know it."""
+        """Read a setting with CONFIG GET. Return None if CONFIG is renamed or forbidden, or there is no
+        such setting.
+        """
         with contextlib.suppress(RespError):
             return pairs_of(self.ask_server(pod, ["CONFIG", "GET", name])[0]).get(name)
         return None
 
     def process_at(self, host: str, port: int = 0) -> str:
-        """The identity of the server process behind an address or a name, asked inside the cluster."""
+        """Return the `run_id` of the server that responds at an in-cluster address, or an empty string if
+        it has none.
+        """
         return facts_of(self.ask(host, ["INFO", "server"], port=port)[0]).get("run_id", "")
 
     def keys_of(self, pod: Pod, pattern: str) -> list[str]:
-        """Keys of one server that match a pattern, in steps that keep no client of the team's waiting."""
-        return own_keys.matching(partial(self.ask_server, pod), pattern)
+        """Return a server's keys that match a glob pattern. This uses SCAN, so that other clients are not blocked."""
+        return test_keys.matching(partial(self.ask_server, pod), pattern)
 
     def note_keys(self) -> Share:
-        """Records that this run's keys may stay. Call it before the first is written."""
-        return own_keys.note(self.system, self.name, self.key(""))
+        """Record that this run may leave test keys behind, and return that record. Call this before the
+        first write.
+        """
+        return test_keys.note(self.system, self.name, self.key(""))
 
     def remove_own_data(self) -> str:
-        return own_keys.sweep(self.system, partial(self.ask_server, self.leading_pod()), self.key(""))
+        """Delete the test keys that earlier runs left behind. Return a summary, or an empty string if none were
+        deleted.
+        """
+        return test_keys.sweep(self.system, partial(self.ask_server, self.leading_pod()), self.key(""))
 
     @property
     def holding(self) -> int:
-        return len(self._shard or self.view().servers) if self.entry.cluster else self.entry.least
+        """The number of servers that must have each write. In Cluster mode, only the test keys' shard counts."""
+        if self.entry.cluster:
+            return len(self._shard_pods or self.view().servers)
+        return self.entry.least
 
     def holders(self) -> list[Pod]:
-        return [one.pod for one in self.view().servers] if self.entry.cluster else super().holders()
+        """Return the pods that must have each write. In Cluster mode, these are the pods of the test keys' shard."""
+        return [server.pod for server in self.view().servers] if self.entry.cluster else super().holders()
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
-        """In Cluster mode, the master of any shard. A server that does not tell may be one."""
-        return any(self._server(pod).role != "slave" for pod in pods)
+        """Return whether any of these pods may be a master, of any shard. A server that does not respond
+        may be one.
+        """
+        return any(self._query_server(pod).role != "slave" for pod in pods)
 
     def followers(self) -> list[Pod]:
-        holders = {pod.uid for pod in self.holders()}
-        return [pod for pod in super().followers() if pod.uid in holders]
+        """Return the ready replicas. In Cluster mode, return only those of the test keys' shard."""
+        member_uids = {pod.uid for pod in self.holders()}
+        return [pod for pod in super().followers() if pod.uid in member_uids]
 
     def whole(self) -> ComplaintMatcher[CacheView]:
-        """Matches when one master has all its replicas, and all Sentinels say so."""
+        """Return a matcher for a healthy Redis: one master with all its replicas online, on which all
+        Sentinels agree.
+        """
         return agrees_on_one_master(self.entry.least - 1, self._watching)
 
     @property
     def _watching(self) -> int:
+        """The number of Sentinels that the profile expects, or 0 if it describes none."""
         return self.entry.sentinel.least if self.entry.sentinel else 0
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """A replica or a Sentinel is missing, or a Sentinel does not know them all."""
+        """Describe any missing replicas or Sentinels, and any disagreement about the master or the members."""
         del deadline  # each query has its own timeout
         return list(self.whole().complaints(self.view())) if self.is_watched else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """It is also a gap when the Sentinels do not know each other and every replica."""
+        """Query all servers and Sentinels, and return the master together with any problems.
+
+        It also counts as a problem if the Sentinels have not discovered each other and every replica.
+        """
         del deadline  # each query has its own timeout
         view = self.view()
         gaps = gaps_in(view, self.entry.least - 1, self._watching)
         master = view.master.pod if view.master else None
-        silent = [server.pod.name for server in view.servers if server.error]
-        silent += [sentinel.pod.name for sentinel in view.watchers if sentinel.error]
-        return Leadership(str(view), self.disputes(view), len(view.servers) - 1, gaps, master, silent=silent)
+        unresponsive = [server.pod.name for server in view.servers if server.error]
+        unresponsive += [sentinel.pod.name for sentinel in view.watchers if sentinel.error]
+        return Leadership(str(view), self.disputes(view), len(view.servers) - 1, gaps, master, silent=unresponsive)
 
     def disputes(self, view: CacheView) -> list[str]:
-        """Every way in must lead to the master. Without Sentinels, the first is in the view already."""
-        if (found := disputes_in(view)) or view.master is None:
-            return found
-        for way in list(self._ways)[0 if self.entry.sentinel else 1 :]:
-            named, wrong = self.reached(view.servers, way)
-            found += wrong or ([] if named == view.master.pod.name else [f"{way.word} leads to no master"])
-        return found
+        """Describe every disagreement about who is master, including write endpoints that do not route to it."""
+        problems = disputes_in(view)
+        if problems or view.master is None:
+            return problems
+        endpoints = list(self._ways)
+        if not self.entry.sentinel:
+            endpoints = endpoints[1:]  # the view has already checked the first
+        for endpoint in endpoints:
+            pod_name, endpoint_problems = self.reached(view.servers, endpoint)
+            if endpoint_problems:
+                problems.extend(endpoint_problems)
+            elif pod_name != view.master.pod.name:
+                problems.append(f"{endpoint.word} does not route to the master")
+        return problems
 
     @property
     def lost_promises(self) -> PromiseIds:
@@ -258,68 +319,88 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         return ("RD-104", "RD-105") if self.entry.failover else ("RD-108",)
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
-        """Falls back to CLIENT PAUSE where nothing else can stop the servers; but that leaves the cluster bus alive."""
-        found = (unstoppable(self.system.cluster, self.place(pod), self.processes) for pod in pods)
-        if not why_no_agent(self.system.cluster, self.system.profile) or not (why := next(filter(None, found), "")):
-            return super().frozen(pods, seconds)
-        if self.entry.cluster:
-            raise Skipped(why)
-        return ClientsPaused([self.place(pod) for pod in pods], seconds, self._tell)
+        """Return a fault that makes these servers hang for `seconds`.
 
-    def _tell(self, name: str, words: Sequence[str]) -> None:
-        pod = next(one for one in self.pods() if one.name == name)
-        self.ask(pod.ip, words, within=_HELD_S)
+        If their processes cannot be frozen, fall back to CLIENT PAUSE. In Cluster mode, raise Skipped instead, because
+        CLIENT PAUSE leaves the cluster bus running.
+        """
+        if why_no_agent(self.system.cluster, self.system.profile):
+            for pod in pods:
+                if reason := unstoppable(self.system.cluster, self.place(pod), self.processes):
+                    if self.entry.cluster:
+                        raise Skipped(reason)
+                    return ClientsPaused([self.place(target) for target in pods], seconds, self._send_to_pod)
+        return super().frozen(pods, seconds)
+
+    def _send_to_pod(self, pod_name: str, command: Sequence[str]) -> None:
+        """Send one command to a pod with a short timeout. Raise ObserverError if the server does not respond."""
+        pod = next(candidate for candidate in self.pods() if candidate.name == pod_name)
+        self.ask(pod.ip, command, within=_PAUSE_TIMEOUT_S)
 
     def never_settles(self) -> bool:
-        """Its Sentinels cannot reach their quorum."""
+        """Return whether waiting for recovery is pointless, because the Sentinels' settings rule out a failover."""
         return bool(can_never_agree(self.view().watchers))
 
     def await_rejoin(self, world: World, within: float) -> None:
-        world.eventually(lambda _: self.view(), self.whole(), within, "The cache is not whole again")
+        """Wait until the master has all its replicas and the Sentinels agree. Raise Broken after `within` seconds."""
+        world.eventually(lambda _: self.view(), self.whole(), within, "The cache has not fully recovered")
 
     def data_folders(self, pod: Pod) -> list[str]:
-        """Without CONFIG, only the profile can say it."""
-        return list(filter(None, [self.setting(pod, "dir") or (self.entry.volume.path if self.entry.volume else "")]))
+        """Return the server's `dir`, or the profile's volume path if CONFIG is disabled. Empty if neither is known."""
+        folder = self.setting(pod, "dir")
+        if not folder and self.entry.volume:
+            folder = self.entry.volume.path
+        return [folder] if folder else []
 
     def takeover(self) -> recovery_budget.RecoveryBudget:
-        """The Sentinels or the other masters replace a silent one. Names cached for up to 5 s are in the discovery."""
+        """Return how long Sentinel or Redis Cluster may take to replace a hung master, under the live settings."""
         if self.entry.sentinel:
-            waits = [("down-after", self.down_after()), ("ping", 1), ("start spread and election", 2)]
-        elif self.entry.cluster and (timeout := self.setting(self.leading_pod(), "cluster-node-timeout")):
-            seconds = float(timeout) / 1000  # it is in milliseconds
-            waits = [("cluster-node-timeout", seconds), ("ping and gossip", seconds / 2), ("election", 2)]
+            delays = [("down-after", self.down_after()), ("ping", 1), ("random delay and election", 2)]
+        elif self.entry.cluster and (timeout_ms := self.setting(self.leading_pod(), "cluster-node-timeout")):
+            seconds = float(timeout_ms) / 1000
+            delays = [("cluster-node-timeout", seconds), ("ping and gossip", seconds / 2), ("election", 2)]
         else:
             return recovery_budget.NOT_DERIVED
-        names = self.system.profile.cluster.times.dns_ttl_s
-        cached = [("name-service caching", names)] if names > 5 else []
-        return recovery_budget.budget("cache takeover", *waits, ("client's discovery", 2), *cached)
+        delays.append(("master lookup by clients", 2))
+        dns_ttl_s = self.system.profile.cluster.times.dns_ttl_s
+        if dns_ttl_s > 5:  # the allowance for the lookup covers shorter TTLs
+            delays.append(("DNS caching", dns_ttl_s))
+        return recovery_budget.budget("cache failover", *delays)
 
     def down_after(self) -> float:
-        """One Sentinel's live down-after-milliseconds, in seconds."""
+        """Return the `down-after-milliseconds` of a running Sentinel, converted to seconds."""
         return self.sentinels.down_after()
 
-    def _server(self, pod: Pod) -> Server:
-        more = [["CLUSTER", "INFO"], ["CLUSTER", "NODES"]] if self.entry.cluster else []
+    def _query_server(self, pod: Pod) -> Server:
+        """Query a server's role and replication state. If it does not respond, the result holds the error."""
+        cluster_commands = [["CLUSTER", "INFO"], ["CLUSTER", "NODES"]] if self.entry.cluster else []
         try:
-            told = self.ask(pod.ip, ["INFO"], *more)
+            replies = self.ask(pod.ip, ["INFO"], *cluster_commands)
         except (ObserverError, RespError) as error:
             return Server(pod, "", (), "", self.why_silent(pod.name, pod.ip, error))
-        facts = facts_of(told[0])
-        if facts.get("cluster_enabled") == "1" and not more:
-            raise access_denied(self.name, f"{pod.name} is in Cluster mode", "Say so in the profile: `cluster: true`.")
-        # Dragonfly has words of its own.
-        role, online = facts.get("role", "").replace("replica", "slave"), "state=online"
-        followers = [
-            text.replace("state=stable_sync", online) for key, text in facts.items() if _REPLICA.fullmatch(key)
+        info = facts_of(replies[0])
+        if info.get("cluster_enabled") == "1" and not cluster_commands:
+            raise access_denied(self.name, f"{pod.name} is in Cluster mode", "Set `cluster: true` in the profile.")
+        # Dragonfly reports "replica" and "stable_sync" where Redis reports "slave" and "online".
+        role = info.get("role", "").replace("replica", "slave")
+        replicas = [
+            text.replace("state=stable_sync", "state=online")
+            for key, text in info.items()
+            if _REPLICA_FIELD.fullmatch(key)
         ]
-        cluster = (facts_of(told[1]).get("cluster_state", ""), str(told[2])) if more else ()
-        return Server(pod, role, followers, facts.get("master_link_status", ""), "", facts.get("run_id", ""), *cluster)
+        cluster_state = cluster_nodes = ""
+        if cluster_commands:
+            cluster_state = facts_of(replies[1]).get("cluster_state", "")
+            cluster_nodes = str(replies[2])
+        link_status = info.get("master_link_status", "")
+        return Server(pod, role, replicas, link_status, "", info.get("run_id", ""), cluster_state, cluster_nodes)
 
 
-def _errors(asked: Sequence[Server | SentinelView]) -> dict[str, str]:
-    return {one.pod.name: one.error for one in asked if one.error}
+def _errors_by_pod(members: Sequence[Server | SentinelView]) -> dict[str, str]:
+    """Return the error of each server or Sentinel whose query failed, by pod name."""
+    return {member.pod.name: member.error for member in members if member.error}
 
 
 def redis_of(system: Installation) -> Redis:
-    """The cache of a scenario whose sentences are Redis's own."""
+    """Return the installation's cache as a `Redis`, for steps that apply only to Redis."""
     return cast(Redis, system.cache)

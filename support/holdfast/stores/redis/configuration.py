@@ -1,4 +1,4 @@
-"""What the pod template of a server or a Sentinel tells of its settings."""
+"""Reads the startup settings of a Redis server or Sentinel from its pod template and ConfigMaps."""
 
 from __future__ import annotations
 
@@ -16,107 +16,133 @@ from holdfast.kube import Json
 from holdfast.stores.redis import start
 
 _SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script
-_USUAL_SILENCE_MS = 30000
-_PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)|--")
-_AFTER_START = re.compile(r"(?i)\bconfig\s+set\s+appendonly\s+\S+")  # as in a hook or a probe's script
-_STOCK = re.compile(r"(.*/)?(redis|valkey)([:@].*)?")  # images whose own command sets nothing
+_DEFAULT_DOWN_AFTER_MS = 30000
+_OPTIONS_ONLY_COMMAND = re.compile(r"(redis|valkey)-server( --|$)|--")
+_CONFIG_SET_APPENDONLY = re.compile(r"(?i)\bconfig\s+set\s+appendonly\s+\S+")  # as in a hook or a probe's script
+_STOCK_IMAGE = re.compile(r"(.*/)?(redis|valkey)([:@].*)?")  # images whose default command sets no options
 
 
 class Configuration:
-    """Of one container. As Redis reads them, the last line counts, and arguments come after files."""
+    """The startup settings of one Redis or Sentinel container, as far as the manifests show them.
+
+    As in Redis, the last occurrence of a directive wins, and arguments override files.
+    """
 
     def __init__(self, workload: DeclaredWorkload, container: Json, *, sentinel: bool = False) -> None:
-        self._workload, self._container, self._sentinel = workload, container, sentinel
-        foreign = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
-        self._sources, self._text = workload.sources(container), _AFTER_START.sub("", workload.text(container, foreign))
-        self._exact = start.directives(self._sources)
+        self._workload = workload
+        self._container = container
+        self._is_sentinel = sentinel
+        ignored_files = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
+        self._sources = workload.sources(container)
+        self._text = _CONFIG_SET_APPENDONLY.sub("", workload.text(container, ignored_files))
+        self._directives = start.directives(self._sources)
 
-    def said(self, words: str) -> str:
-        """What the last match of a pattern has captured; empty when there is none."""
-        found = [next(filter(None, one.groups()), "") for one in re.finditer(words, self._text, re.MULTILINE)]
-        return found[-1] if found else ""
+    def said(self, regex: str) -> str:
+        """Search the manifests, and return the first non-empty group of the last match, or else an empty string."""
+        matches = list(re.finditer(regex, self._text, re.MULTILINE))
+        if not matches:
+            return ""
+        return next(filter(None, matches[-1].groups()), "")
 
     def stated(self, directive: str, default: str = "") -> str:
-        """The value with which it certainly starts, or nothing. `default`: Redis's own."""
-        if self._exact is not None:
-            value = self._exact.get(directive, default)
-        elif given := self._argument(directive):
-            value = given
-        else:  # a script may choose among several, or include more
-            values = self._values(directive)
+        """Return a directive's value at startup, or an empty string if the manifests leave any doubt.
+
+        `default` is Redis's built-in value. It applies if the whole configuration is readable and lacks the directive.
+        """
+        if self._directives is not None:
+            value = self._directives.get(directive, default)
+        elif argument := self._command_line_value(directive):
+            value = argument
+        else:  # a script may choose among several values, or include more files
+            values = self._mentioned_values(directive)
             value = values.pop() if len(values) == 1 and not re.search(r"\binclude\s", self._text) else ""
         return value if re.fullmatch(r"[\w-]+", value) else ""
 
-    def _argument(self, directive: str) -> str:
-        """On the only command line of a script, where it comes after every file and no variable follows it."""
-        lines = re.findall(r"(?:redis|valkey|keydb)-server\b(.*)", self._sources.command.replace("\\\n", " "))
-        # Neither standard input nor the value of another option can override it.
-        line = re.sub(rf"""\s<.*|--(?!{directive}\b)[\w-]+\s+("[^"]*"|(?!--)\S+)""", "", "".join(lines))
-        found = re.search(rf".*--{directive}{_SPACE}([\w-]+)[^$]*$", line) if len(lines) == 1 else None
-        return found[1] if found and "-server" not in lines[0] else ""
+    def _command_line_value(self, directive: str) -> str:
+        """Return the value of `--<directive>` on the server's command line in a startup script.
 
-    def _values(self, directive: str) -> set[str]:
+        Return an empty string if the option is absent, if the script has several such command lines, or if a shell
+        variable after the option could override it.
+        """
+        lines = re.findall(r"(?:redis|valkey|keydb)-server\b(.*)", self._sources.command.replace("\\\n", " "))
+        if len(lines) != 1 or "-server" in lines[0]:
+            return ""
+        # Drop standard input and the other options with their values: variables there cannot override this option.
+        line = re.sub(rf"""\s<.*|--(?!{directive}\b)[\w-]+\s+("[^"]*"|(?!--)\S+)""", "", lines[0])
+        match = re.search(rf".*--{directive}{_SPACE}([\w-]+)[^$]*$", line)
+        return match[1] if match else ""
+
+    def _mentioned_values(self, directive: str) -> set[str]:
+        """Return every value that the manifests give for a directive, whether or not it takes effect."""
         variable = "|_AOF_ENABLED=" if directive == "appendonly" else ""
         return set(re.findall(rf"(?:(?<![\w.]){directive}{_SPACE}{variable})([^\s\"']+)", self._text))
 
     @property
     def may_append(self) -> bool:
-        """Whether anything in its manifests may switch the append-only file on at the start."""
-        return bool(self._values("appendonly") - {"no"})
+        """Whether anything in the manifests might enable the append-only file at startup."""
+        return bool(self._mentioned_values("appendonly") - {"no"})
 
     @property
     def is_stock(self) -> bool:
-        """Whether it is the usual image with the image's own command."""
-        return not self._sources.command and bool(_STOCK.fullmatch(self._container.get("image", "")))
+        """Whether the container runs a standard Redis or Valkey image with its default command."""
+        return not self._sources.command and bool(_STOCK_IMAGE.fullmatch(self._container.get("image", "")))
 
     @property
     def folder(self) -> str:
-        """The absolute path of its `dir`; empty when that cannot be seen."""
-        plain = _STOCK.fullmatch(self._container.get("image", "")) and _PLAIN_START.match(self._sources.command)
-        usual = self._container.get("workingDir") or ("/data" if plain else "")
-        found, *others = self._values("dir") or [usual]
-        return found if not others and re.fullmatch(r"/[\w/.-]*", found) else ""
+        """The absolute path of Redis's data directory (`dir`), or an empty string if the manifests do not show it."""
+        default = self._container.get("workingDir") or ""
+        is_stock_image = _STOCK_IMAGE.fullmatch(self._container.get("image", ""))
+        if not default and is_stock_image and _OPTIONS_ONLY_COMMAND.match(self._sources.command):
+            default = "/data"
+        path, *other_paths = self._mentioned_values("dir") or [default]
+        return path if not other_paths and re.fullmatch(r"/[\w/.-]*", path) else ""
 
     @property
     def shows_arguments(self) -> bool:
-        """Whether the server's command line is in the manifests, and leaves `appendonly` to a file."""
+        """Whether the manifests show the server's command line and never mention `appendonly`.
+
+        In that case, only a configuration file outside the manifests can set it.
+        """
         return bool(re.search(r"(redis|valkey|keydb)-server\s+\S", self._text)) and "appendonly" not in self._text
 
     @property
     def replicates(self) -> bool:
+        """Whether the manifests mention `replicaof` or `slaveof` anywhere."""
         return bool(re.search("replicaof|slaveof", self._text))
 
     @property
     def is_replica(self) -> bool:
-        """Whether every pod is one: a script would decide that for each."""
+        """Whether every pod starts as a replica, because of `--replicaof`. False if a script decides for each pod."""
         command = self._sources.command
-        return bool(_PLAIN_START.match(command) and re.search(r"--(replicaof|slaveof)\b", command))
+        return bool(_OPTIONS_ONLY_COMMAND.match(command) and re.search(r"--(replicaof|slaveof)\b", command))
 
     @property
     def appends(self) -> str:
-        """Whether it keeps an append-only file: yes, no, or empty when that cannot be seen."""
-        if said := self.stated("appendonly", "no") or self.said(rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"):
-            return said
-        return "no" if self._seems_whole and "appendonly" not in self._text else ""
+        """The `appendonly` setting at startup: "yes", "no", or an empty string if the manifests do not show it."""
+        if value := self.stated("appendonly", "no") or self.said(rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"):
+            return value
+        return "no" if self._seems_complete and "appendonly" not in self._text else ""
 
     @property
-    def _seems_whole(self) -> bool:
-        """A configuration, or a command line without one, that leaves Redis's default for what it does not set."""
-        whole = re.search(r"^\s*save\s", self._text, re.MULTILINE) or _PLAIN_START.match(self._sources.command)
-        return bool(self._exact is not None or whole)
+    def _seems_complete(self) -> bool:
+        """Whether the manifests seem to hold the whole configuration, so that Redis's defaults apply to the rest."""
+        if self._directives is not None:
+            return True
+        has_config_file = re.search(r"^\s*save\s", self._text, re.MULTILINE)
+        return bool(has_config_file or _OPTIONS_ONLY_COMMAND.match(self._sources.command))
 
     @property
     def is_exact(self) -> bool:
         """Whether every directive with which the server starts can be read from the manifests."""
-        return self._exact is not None
+        return self._directives is not None
 
     def leaves_default(self, directive_pattern: str) -> bool:
         """Return whether the configuration seems to be complete, and does not mention a directive."""
-        return self._seems_whole and not re.search(directive_pattern, self._text)
+        return self._seems_complete and not re.search(directive_pattern, self._text)
 
     @property
     def disables_snapshots(self) -> bool:
-        """Whether `save` is set to nothing."""
+        """Whether RDB snapshots are turned off with an empty `save` directive."""
         return bool(re.search(r"""\bsave(\s+(""|'')| {2}| $)""", self._text, re.MULTILINE))
 
     @property
@@ -126,18 +152,23 @@ class Configuration:
 
     @property
     def master(self) -> str:
-        """The name under which a Sentinel watches it."""
+        """The name under which this Sentinel monitors the master, or an empty string if the manifests do
+        not show it.
+        """
         directive = r"sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs) ([\w.-]+) "
         return self.said(directive) or self.said(hint("redis.master_name"))
 
     @property
     def quorum(self) -> int:
+        """The number of Sentinels that must agree that the master is down, or 0 if the manifests do not show it."""
         return int(self.said(r"sentinel monitor \S+ \S+ \S+ (\d+)") or self.said(r'QUORUM="?(\d+)') or 0)
 
     @property
     def silent_ms(self) -> int:
-        """How long a Sentinel bears a silent master; 0 when that cannot be seen."""
-        return self.stated_down_after_ms or (_USUAL_SILENCE_MS if "sentinel monitor" in self._text else 0)
+        """The Sentinel's `down-after-milliseconds`, explicit or default, or 0 if the manifests do not show it."""
+        if explicit_ms := self.stated_down_after_ms:
+            return explicit_ms
+        return _DEFAULT_DOWN_AFTER_MS if "sentinel monitor" in self._text else 0
 
     @property
     def stated_down_after_ms(self) -> int:
@@ -146,66 +177,103 @@ class Configuration:
 
     @property
     def is_open(self) -> bool:
-        """Whether it is said to want no password."""
+        """Whether the manifests say explicitly that no password is required."""
         return bool(pattern("redis.without_password").search(self._text))
 
     def login(self) -> dict[str, Any]:
-        """The profile's keys for signing in. For a server, a mounted Secret's only password counts, too."""
-        sources, guessing = self._sources, not self._sentinel
-        passwords = hint("redis.sentinel_passwords" if self._sentinel else "redis.passwords")
-        if self._sentinel and "auth-pass" in self._text and "requirepass" not in self._text:
-            passwords = passwords[:1]  # it has the servers' password only to sign in there
-        demanded = sources.meant_by(
-            "".join(re.findall(r"--requirepass[ =](\"?\$\(cat [^)]*|\S+)", sources.command)[:1])
-        )
-        password = demanded or self._workload.password(self._container, passwords)[0]
-        password = password or (sources.mounted_key("(?i)pass|^auth$") if guessing else "")
-        users = [value for name, value in sources.settings.items() if pattern("redis.users").fullmatch(name)]
-        found = {"password": password, "user": "".join(one for one in users[:1] if one != "default" and guessing)}
-        return {key: value for key, value in (found | {"tls": self._tls()}).items() if value}
+        """Return the profile's `password`, `user` and `tls` values for this container, without the empty ones."""
+        login = {"password": self._find_password_reference(), "user": self._find_user(), "tls": self._detect_tls()}
+        return {key: value for key, value in login.items() if value}
+
+    def _find_password_reference(self) -> str:
+        """Return where the password is stored, as `<secret>/<key>` or `env:<VARIABLE>`, or else an empty string.
+
+        For a server, the last resort is the only password in a mounted Secret.
+        """
+        sources = self._sources
+        variable_patterns = hint("redis.sentinel_passwords" if self._is_sentinel else "redis.passwords")
+        if self._is_sentinel and "auth-pass" in self._text and "requirepass" not in self._text:
+            variable_patterns = variable_patterns[:1]  # the Sentinel has the servers' password only to log in to them
+        requirepass = re.search(r"--requirepass[ =](\"?\$\(cat [^)]*|\S+)", sources.command)
+        reference = sources.meant_by(requirepass[1] if requirepass else "")
+        if not reference:
+            reference = self._workload.password(self._container, variable_patterns)[0]
+        if not reference and not self._is_sentinel:
+            reference = sources.mounted_key("(?i)pass|^auth$")
+        return reference
+
+    def _find_user(self) -> str:
+        """Return the ACL user from a server's environment. It is empty for the default user and for Sentinels."""
+        users = [value for name, value in self._sources.settings.items() if pattern("redis.users").fullmatch(name)]
+        if self._is_sentinel or not users or users[0] == "default":
+            return ""
+        return users[0]
 
     def client(self, port: int) -> str:
-        """How a shell in its container calls it, signed in by its own variable or file; empty when there is none."""
-        login, sources = self.login(), self._sources
-        place, program = login.get("password", ""), "valkey-cli" if "valkey" in self._text else "redis-cli"
-        named = [name for name, its in sources.secrets.items() if its == place] or re.findall(r"^env:(\w+)", place)
-        if place and not named:
-            return ""
-        files = [one for name in named for one in (sources.settings.get(f"{name}_FILE"), sources.settings.get(name))]
-        read = [f"$(cat {shlex.quote(one)})" for one in files if one and sources.file(one)] or [
-            f"${one}" for one in named
-        ]
-        words = [program, "-p", self.said(rf"tls-port{_SPACE}([1-9]\d*)") or str(port)]
-        words += ["--user", login["user"]] if "user" in login else []
-        for kind, option in (("ca-cert", "--cacert"), ("cert", "--cert"), ("key", "--key")) if "tls" in login else ():
-            file = self.said(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)")
-            words += [option, file] if file else []
-        words += ["--tls"] if "tls" in login else []
-        return "".join(f'REDISCLI_AUTH="{one}" ' for one in read[:1]) + shlex.join(words)
+        """Return the redis-cli or valkey-cli command that logs in from a shell inside the container.
 
-    def _tls(self) -> object:
-        """The server's own certificate is one that it accepts of a client."""
-        by_arguments = pattern("redis.tls_arguments").search(self._sources.command.replace("\\\n", " "))
-        if not by_arguments and not pattern("redis.tls").search(self._text):
+        Return an empty string if a password is needed, but no variable or file in the container provides it.
+        """
+        login = self.login()
+        password = self._password_expression(login.get("password", ""))
+        if "password" in login and not password:
+            return ""
+        program = "valkey-cli" if "valkey" in self._text else "redis-cli"
+        command = [program, "-p", self.said(rf"tls-port{_SPACE}([1-9]\d*)") or str(port)]
+        if "user" in login:
+            command += ["--user", login["user"]]
+        if "tls" in login:
+            for kind, option in (("ca-cert", "--cacert"), ("cert", "--cert"), ("key", "--key")):
+                if file := self.said(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)"):
+                    command += [option, file]
+            command.append("--tls")
+        environment = f'REDISCLI_AUTH="{password}" ' if password else ""
+        return environment + shlex.join(command)
+
+    def _password_expression(self, reference: str) -> str:
+        """Return shell text that expands to the password in the container, such as `$PASSWORD`, or an empty string.
+
+        `reference` is the password's location as a profile gives it.
+        """
+        sources = self._sources
+        variables = [name for name, secret in sources.secrets.items() if secret == reference]
+        variables = variables or re.findall(r"^env:(\w+)", reference)
+        for name in variables:
+            for path in (sources.settings.get(f"{name}_FILE"), sources.settings.get(name)):
+                if path and sources.file(path):
+                    return f"$(cat {shlex.quote(path)})"
+        return f"${variables[0]}" if variables else ""
+
+    def _detect_tls(self) -> object:
+        """Return the profile's `tls` value for this container: False, True, or a client certificate and key.
+
+        The server's certificate doubles as the client certificate, because the server is known to accept it.
+        """
+        has_tls_arguments = pattern("redis.tls_arguments").search(self._sources.command.replace("\\\n", " "))
+        if not has_tls_arguments and not pattern("redis.tls").search(self._text):
             return False
         files = [
             self.said(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)|TLS_{kind.upper()}(?:_FILE)?=(/\S+)")
             for kind in ("cert", "key")
         ]
         certificate, key = map(self._sources.file, files)
-        wanted = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
-        return {"certificate": certificate, "key": key} if certificate and key and wanted else True
+        verifies_clients = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
+        if certificate and key and verifies_clients:
+            return {"certificate": certificate, "key": key}
+        return True
 
-    # Released methods, which holdfast no longer calls.
+    # holdfast no longer calls these two methods. They remain for code that was written for earlier releases.
 
     def risks(self, endangered: str) -> Iterator[Finding]:
-        yield from _rules().detect_no_aof_in_manifests(self, endangered)
-        yield from _rules().detect_eviction_in_manifests(self)
+        """Yield the findings about persistence and eviction. `endangered` holds the promise ids at risk."""
+        yield from _import_rules().detect_no_aof_in_manifests(self, endangered)
+        yield from _import_rules().detect_eviction_in_manifests(self)
 
     def split_risks(self) -> Iterator[Finding]:
-        yield from _rules().detect_writes_alone_in_manifests(self)
+        """Yield a finding if a master would keep confirming writes during a network partition."""
+        yield from _import_rules().detect_writes_alone_in_manifests(self)
 
 
-def _rules() -> ModuleType:
-    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
+def _import_rules() -> ModuleType:
+    """Import rules.py on demand. It imports this module, so a top-level import would be circular."""
     return import_module("holdfast.stores.redis.rules")

@@ -8,7 +8,10 @@ from holdfast.scenario.platform.store_abilities import ConnectionLimit
 
 
 def limits_from_info(server: str, info: Mapping[str, str]) -> list[ConnectionLimit]:
-    """Return `maxclients` if INFO reports it. Replicas and the cluster bus count towards it, too."""
+    """Return the server's `maxclients` limit with its current usage, or an empty list if INFO does not report it.
+
+    Replicas and the cluster bus count towards the limit. The connection that asked for INFO is not counted.
+    """
     if "maxclients" not in info:
         return []
     used = sum(int(info.get(key, 0)) for key in ("connected_clients", "connected_slaves", "cluster_connections"))

@@ -1,4 +1,4 @@
-"""Redis in a namespace: its servers, and whatever fails them over."""
+"""Discovers the Redis servers in a namespace, with their Sentinels, operators and proxies."""
 
 from __future__ import annotations
 
@@ -19,166 +19,266 @@ from holdfast.stores.redis import rules
 from holdfast.stores.redis.configuration import Configuration
 from holdfast.stores.redis.section import SENTINELS, SentinelSection
 
-_PORT, _CLUSTER_PORT, _SENTINEL_PORT = 6379, 16379, 26379
+_PORT = 6379
+_CLUSTER_BUS_PORT = 16379
+_SENTINEL_PORT = 26379
 
 
-def is_redis(one: DeclaredWorkload) -> bool:
-    return bool(_server_of(one) or _sentinel_of(one))
+def is_redis(workload: DeclaredWorkload) -> bool:
+    """Return whether the workload runs a Redis server or a Sentinel."""
+    return bool(_find_server_container(workload) or _find_sentinel_container(workload))
 
 
-def caches(around: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
-    """Each Redis there. Sentinels and proxies belong to the one with which they share a pod, or most else."""
-    servers = {one: its for one in workloads if (its := _server_of(one))}
-    groups, lone = _grouped(servers)
-    yield from (Found("", one.name, "a Redis that is only a replica of another one", {}, covers=[one]) for one in lone)
-    watched: dict[DeclaredWorkload, tuple[DeclaredWorkload, Json]] = {}
-    for one, watcher in ((one, its) for one in workloads if (its := _sentinel_of(one))):
-        beside = next((group for group in groups if one.name in group.names and one.kind == group.kind), None)
-        if group := beside or nearest(one, [group for group in groups if group.size > 1] or list(groups)):
-            watched.setdefault(group, (group if beside else one, watcher))
-    others = (one for one in workloads if groups and one not in servers)
-    ports = {_PORT, *(port_of(server, _PORT) for server in groups.values())}
-    before = by_store([its for one in others for its in proxies_in(one, ports, "redis")], list(groups))
+def caches(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+    """Yield a discovery result for each Redis in the namespace, and for each external one that its workloads use."""
+    servers: dict[DeclaredWorkload, Json] = {}
+    for workload in workloads:
+        if container := _find_server_container(workload):
+            servers[workload] = container
+    stores, unmatched_replicas = _group_into_stores(servers)
+    for replica in unmatched_replicas:
+        yield Found("", replica.name, "a Redis that is only a replica of another one", {}, covers=[replica])
+
+    sentinels = _assign_sentinels(workloads, list(stores))
+    ports = {_PORT, *(port_of(server, _PORT) for server in stores.values())}
+    proxies: list[Proxy] = []
+    for workload in workloads:
+        if stores and workload not in servers:
+            proxies.extend(proxies_in(workload, ports, "redis"))
+    proxies_by_store = by_store(proxies, list(stores))
     mentions = Mentions(workloads)
-    for group, server in groups.items():
-        found = _watched(group, server, *watched[group]) if group in watched else _unwatched(group, server)
-        yield found if "cluster" in found.entry else _with_ways(found, before[group], mentions)
-    yield from stores_outside(around, [one for one in workloads if not is_redis(one)], "redis", _outside)
+    for store, server in stores.items():
+        if store in sentinels:
+            result = _discover_with_sentinels(store, server, *sentinels[store])
+        else:
+            result = _discover_without_sentinels(store, server)
+        if "cluster" not in result.entry:
+            result = _add_write_endpoints(result, proxies_by_store[store], mentions)
+        yield result
+
+    applications = [workload for workload in workloads if not is_redis(workload)]
+    yield from stores_outside(namespace, applications, "redis", _add_application_login)
 
 
-def _outside(found: Found, told: Address) -> Found:
-    """With the account of the application that names it."""
-    login = {"password": told.password, "user": "" if told.user == "default" else told.user, "tls": told.tls}
-    entry = {**found.entry, **{key: value for key, value in login.items() if value}}
-    return replace(found, entry=entry, unseen=[*found.unseen, *([] if told.password else [NO_LOGIN])])
+def _assign_sentinels(
+    workloads: Sequence[DeclaredWorkload], stores: Sequence[DeclaredWorkload]
+) -> dict[DeclaredWorkload, tuple[DeclaredWorkload, Json]]:
+    """Map each Redis that has Sentinels to their workload and container.
+
+    Sentinels belong to the Redis whose pods they share, or else to the most closely related one.
+    """
+    replicated = [store for store in stores if store.size > 1]
+    sentinels: dict[DeclaredWorkload, tuple[DeclaredWorkload, Json]] = {}
+    for workload in workloads:
+        container = _find_sentinel_container(workload)
+        if not container:
+            continue
+        same_pods = [store for store in stores if workload.name in store.names and workload.kind == store.kind]
+        if same_pods:
+            sentinels.setdefault(same_pods[0], (same_pods[0], container))
+        elif related := nearest(workload, replicated or list(stores)):
+            sentinels.setdefault(related, (workload, container))
+    return sentinels
 
 
-def _server_of(one: DeclaredWorkload) -> Json | None:
-    return one.server(_PORT, pattern("redis.servers"), other=_SENTINEL_PORT)
+def _add_application_login(result: Found, address: Address) -> Found:
+    """Return the discovery result of an external Redis, with the login that an application uses for it."""
+    user = "" if address.user == "default" else address.user
+    login = {"password": address.password, "user": user, "tls": address.tls}
+    entry = dict(result.entry)
+    entry.update({key: value for key, value in login.items() if value})
+    undetermined = list(result.unseen)
+    if not address.password:
+        undetermined.append(NO_LOGIN)
+    return replace(result, entry=entry, unseen=undetermined)
 
 
-def _sentinel_of(one: DeclaredWorkload) -> Json | None:
-    return one.server(_SENTINEL_PORT, pattern("redis.sentinels"), other=_PORT)
+def _find_server_container(workload: DeclaredWorkload) -> Json | None:
+    """Return the container that runs a Redis server, or None if the workload has none."""
+    return workload.server(_PORT, pattern("redis.servers"), other=_SENTINEL_PORT)
 
 
-def _is_cluster(one: DeclaredWorkload, server: Json) -> bool:
+def _find_sentinel_container(workload: DeclaredWorkload) -> Json | None:
+    """Return the container that runs a Sentinel, or None if the workload has none."""
+    return workload.server(_SENTINEL_PORT, pattern("redis.sentinels"), other=_PORT)
+
+
+def _is_cluster_mode(workload: DeclaredWorkload, server: Json) -> bool:
+    """Return whether the server's container exposes the cluster bus port or is configured for Redis Cluster."""
     ports = [port["containerPort"] for port in server.get("ports", [])]
-    return _CLUSTER_PORT in ports or bool(pattern("redis.cluster").search(one.text(server)))
+    return _CLUSTER_BUS_PORT in ports or bool(pattern("redis.cluster").search(workload.text(server)))
 
 
-def _grouped(servers: Mapping[DeclaredWorkload, Json]) -> tuple[dict[DeclaredWorkload, Json], list[DeclaredWorkload]]:
-    """Those of one owner are one Redis, and a replica belongs to the master that it names; then the other replicas."""
-    copies = [one for one, its in servers.items() if one.is_replica_only(its) or Configuration(one, its).is_replica]
-    groups: dict[object, list[DeclaredWorkload]] = {}
-    for one in (one for one in servers if one not in copies):
-        release = one.labels.get("app.kubernetes.io/instance") if _is_cluster(one, servers[one]) else ""
-        groups.setdefault(one.owner or release or one, []).append(one)
-    members, lone = {group[0]: group for group in groups.values()}, list[DeclaredWorkload]()
-    for one in copies:
-        master = nearest(one, [first for first in members if first.kind == one.kind])
-        (members[master] if master else lone).append(one)
-    return {merged(group): servers[first] for first, group in members.items()}, lone
+def _group_into_stores(
+    servers: Mapping[DeclaredWorkload, Json],
+) -> tuple[dict[DeclaredWorkload, Json], list[DeclaredWorkload]]:
+    """Merge the workloads that form one Redis: those with the same owner, and each replica with its master.
+
+    Return the merged workloads with their server containers, and the replicas whose master was not found.
+    """
+    replicas: list[DeclaredWorkload] = []
+    by_owner: dict[object, list[DeclaredWorkload]] = {}
+    for workload, server in servers.items():
+        if workload.is_replica_only(server) or Configuration(workload, server).is_replica:
+            replicas.append(workload)
+        else:
+            release = workload.labels.get("app.kubernetes.io/instance") if _is_cluster_mode(workload, server) else ""
+            by_owner.setdefault(workload.owner or release or workload, []).append(workload)
+
+    groups = {group[0]: group for group in by_owner.values()}
+    unmatched_replicas: list[DeclaredWorkload] = []
+    for replica in replicas:
+        if master := nearest(replica, [first for first in groups if first.kind == replica.kind]):
+            groups[master].append(replica)
+        else:
+            unmatched_replicas.append(replica)
+    stores = {merged(group): servers[first] for first, group in groups.items()}
+    return stores, unmatched_replicas
 
 
-def _servers(one: DeclaredWorkload) -> str:
-    return f"a Redis of {one.size} servers" if one.size > 1 else "a single Redis"
+def _describe_size(workload: DeclaredWorkload) -> str:
+    """Return a phrase such as "a Redis of 3 servers" or "a single Redis"."""
+    return f"a Redis of {workload.size} servers" if workload.size > 1 else "a single Redis"
 
 
-def _found(one: DeclaredWorkload, server: Json, what: str, more: Mapping[str, Any], risks: Sequence[str]) -> Found:
-    """`more`: the keys that say what fails it over, if anything does."""
-    told, port = Configuration(one, server), port_of(server, _PORT)
-    first = one.services_for("leading") or replace(one, others=()).leading_to(port)
-    services = sorted(one.leading_to(port), key=lambda service: service not in first)
-    entry = {**one.entry(server, _PORT), **one.reached(port, services), **told.login()}
-    fails_over = not more.keys().isdisjoint(("sentinel", "cluster", "failover_by"))
-    risks = [*rules.check_manifests(one, server, fails_over=fails_over), *risks]
-    if fails_over and "cluster" not in more:
-        risks += rules.detect_writes_alone_in_manifests(told)
-    unseen = [
-        *(
-            []
-            if "password" in entry or told.is_open
-            else ["its password: add `password: <Secret>/<key>` if it wants one"]
-        ),
-        *([] if told.appends else ["whether it keeps an append-only file, without which a crash loses data"]),
-    ]
-    entry = {**entry, **one.volume(server), **more}
-    mends = {**rules.fixes_for_servers(one, server, _PORT)}
-    if "cluster" in more:  # there it is `cluster-node-timeout` that stops a master
-        del mends[rules.WRITES_ALONE]
-    found = Found("redis", one.name, what, entry, risks, unseen, {}, [one], one.shut_out(port), changes=mends)
-    return replace(found, data=rules.data_of(one, server, _PORT))
+def _build_result(
+    workload: DeclaredWorkload, server: Json, summary: str, topology: Mapping[str, Any], extra_risks: Sequence[str]
+) -> Found:
+    """Build the discovery result of an in-cluster Redis: its profile entry, findings and fixes.
+
+    `topology` holds the profile keys that depend on how it fails over, such as `sentinel` or `cluster`.
+    """
+    configuration = Configuration(workload, server)
+    port = port_of(server, _PORT)
+    master_services = workload.services_for("leading") or replace(workload, others=()).leading_to(port)
+    services = sorted(workload.leading_to(port), key=lambda service: service not in master_services)
+    entry = {**workload.entry(server, _PORT), **workload.reached(port, services), **configuration.login()}
+
+    fails_over = any(key in topology for key in ("sentinel", "cluster", "failover_by"))
+    risks = [*rules.check_manifests(workload, server, fails_over=fails_over), *extra_risks]
+    if fails_over and "cluster" not in topology:
+        risks += rules.detect_writes_alone_in_manifests(configuration)
+
+    undetermined: list[str] = []
+    if "password" not in entry and not configuration.is_open:
+        undetermined.append("its password: add `password: <Secret>/<key>` if it requires one")
+    if not configuration.appends:
+        undetermined.append("whether it keeps an append-only file, without which a crash loses data")
+
+    entry = {**entry, **workload.volume(server), **topology}
+    fixes = dict(rules.fixes_for_servers(workload, server, _PORT))
+    if "cluster" in topology:  # in Cluster mode, `cluster-node-timeout` stops an isolated master instead
+        del fixes[rules.WRITES_ALONE]
+    blocked = workload.shut_out(port)
+    result = Found("redis", workload.name, summary, entry, risks, undetermined, {}, [workload], blocked, changes=fixes)
+    return replace(result, data=rules.data_of(workload, server, _PORT))
 
 
-def _unwatched(one: DeclaredWorkload, server: Json) -> Found:
-    told = Configuration(one, server)
-    if _is_cluster(one, server):
-        if told.said(hint("redis.replicas_each")) == "0":
-            what = f"a Redis Cluster of {one.size} masters without replicas"
-            return _found(one, server, what, {"cluster": {"shards": one.size}}, [rules.NO_FAILOVER_FINDING])
-        return _found(
-            one, server, f"a Redis Cluster of {one.size} servers, which fails itself over", {"cluster": True}, []
-        )
-    if one.size == 1:
-        return _found(one, server, "a single Redis, without failover", {}, [rules.NO_FAILOVER_FINDING])
-    # A label that no template has is one that an operator moves.
-    moved = [its for its in one.services_for("leading") if not its["spec"]["selector"].items() <= one.labels.items()]
-    if moved or follows_a_label(one):
-        name = named_in("redis.operators", f"{one.owner} {server.get('image')}") or "an operator"
-        return _found(one, server, f"{_servers(one)}, which {name} fails over", {"failover_by": name}, [])
-    what = f"a Redis master with {one.size - 1} replica{'s' * (one.size > 2)} and no failover"
-    if one.others:
-        return _found(one, server, what, {}, [rules.NO_FAILOVER_FINDING])
-    if told.replicates and (domain := one.body["spec"].get("serviceName")):
-        return _found(one, server, what, {"writes_to": f"{one.name}-0.{domain}"}, [as_guess(rules.NO_FAILOVER_FINDING)])
-    found = _found(
-        one, server, f"{_servers(one)}, which no Sentinel watches", {}, [as_guess(rules.NO_FAILOVER_FINDING)]
+def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> Found:
+    """Build the discovery result of a Redis Cluster, an operator-managed Redis, or a Redis without failover."""
+    configuration = Configuration(workload, server)
+    no_failover = rules.NO_FAILOVER_FINDING
+    if _is_cluster_mode(workload, server):
+        if configuration.said(hint("redis.replicas_each")) == "0":
+            summary = f"a Redis Cluster of {workload.size} masters without replicas"
+            return _build_result(workload, server, summary, {"cluster": {"shards": workload.size}}, [no_failover])
+        summary = f"a Redis Cluster of {workload.size} servers, with built-in failover"
+        return _build_result(workload, server, summary, {"cluster": True}, [])
+    if workload.size == 1:
+        return _build_result(workload, server, "a single Redis, without failover", {}, [no_failover])
+
+    # If a Service selects a label that the pod template lacks, an operator must be moving that label between pods.
+    selectors = [service["spec"]["selector"] for service in workload.services_for("leading")]
+    selects_moving_label = any(not selector.items() <= workload.labels.items() for selector in selectors)
+    if selects_moving_label or follows_a_label(workload):
+        operator = named_in("redis.operators", f"{workload.owner} {server.get('image')}") or "an operator"
+        summary = f"{_describe_size(workload)}, with failover by {operator}"
+        return _build_result(workload, server, summary, {"failover_by": operator}, [])
+
+    noun = "replicas" if workload.size > 2 else "replica"
+    summary = f"a Redis master with {workload.size - 1} {noun} and no failover"
+    if workload.others:
+        return _build_result(workload, server, summary, {}, [no_failover])
+    if configuration.replicates and (domain := workload.body["spec"].get("serviceName")):
+        first_pod = f"{workload.name}-0.{domain}"
+        return _build_result(workload, server, summary, {"writes_to": first_pod}, [as_guess(no_failover)])
+    summary = f"{_describe_size(workload)}, without Sentinels"
+    result = _build_result(workload, server, summary, {}, [as_guess(no_failover)])
+    return replace(result, unseen=[*result.unseen, "whether its servers replicate, and if so which is the master"])
+
+
+def _discover_with_sentinels(
+    workload: DeclaredWorkload, server: Json, sentinels: DeclaredWorkload, sentinel_container: Json
+) -> Found:
+    """Build the discovery result of a Redis that Sentinels monitor, including the profile's `sentinel` section."""
+    configuration = Configuration(sentinels, sentinel_container, sentinel=True)
+    port = port_of(sentinel_container, _SENTINEL_PORT)
+    section = {**sentinels.entry(sentinel_container, _SENTINEL_PORT), **sentinels.reached(port)}
+    if configuration.master not in ("", SentinelSection.model_fields["master"].default):
+        section["master"] = configuration.master
+    if configuration.quorum:
+        section["quorum"] = configuration.quorum
+    section |= configuration.login()
+
+    risks = list(rules.check_sentinel_manifests(sentinels, configuration))
+    noun = "Sentinels" if sentinels.size > 1 else "Sentinel"
+    location = "the same pods" if sentinels is workload else sentinels.name
+    summary = f"{_describe_size(workload)}, monitored by {sentinels.size} {noun} in {location}"
+    if configuration.stated_down_after_ms:
+        summary += f"; an unresponsive master counts as down after {configuration.silent_ms / 1000:g} s"
+    result = _build_result(workload, server, summary, {"sentinel": section}, risks)
+
+    undetermined = [*result.unseen, *_undetermined_sentinel_settings(configuration)]
+    comments: dict[str, str] = {}
+    if "password" not in section:
+        comments["sentinel"] = "add their password (secret/key) if the Sentinels require one"
+    if sentinels is workload:
+        blocked = list(workload.shut_out(port_of(server, _PORT), port))
+    else:
+        blocked = [*result.shut_out, *sentinels.shut_out(port)]
+    fixes = {**result.changes, **rules.fixes_for_sentinels(sentinels, sentinel_container, _SENTINEL_PORT)}
+    return replace(
+        result, changes=fixes, unseen=undetermined, comments=comments, covers=[workload, sentinels], shut_out=blocked
     )
-    return replace(found, unseen=[*found.unseen, "whether its servers replicate, and if so which is the master"])
 
 
-def _watched(one: DeclaredWorkload, server: Json, sentinel: DeclaredWorkload, watcher: Json) -> Found:
-    told = Configuration(sentinel, watcher, sentinel=True)
-    usual, port = SentinelSection.model_fields, port_of(watcher, _SENTINEL_PORT)
-    master, quorum, silent_ms = told.master, told.quorum, told.silent_ms
-    watching = {**sentinel.entry(watcher, _SENTINEL_PORT), **sentinel.reached(port)}
-    watching |= {"master": master} if master not in ("", usual["master"].default) else {}
-    watching |= {"quorum": quorum} if quorum else {}
-    watching |= told.login()
-    risks = list(rules.check_sentinel_manifests(sentinel, told))
-    where = "in the same pods" if sentinel is one else f"of {sentinel.name}"
-    what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' * (sentinel.size > 1)} {where} watch"
-    what += f"; they miss a silent master after {silent_ms / 1000:g} s" if told.stated_down_after_ms else ""
-    found = _found(one, server, what, {"sentinel": watching}, risks)
-    unseen = [
-        *([] if master else ["the name of the master: the only one that the Sentinels watch is taken"]),
-        *([] if quorum else ["how many Sentinels must agree that the master is away"]),
-        *([] if silent_ms else ["how long a silent master is borne"]),
-    ]
-    comments = (
-        {} if "password" in watching else {"sentinel": "add their password (secret/key) if the Sentinels want one"}
-    )
-    closed = (
-        one.shut_out(port_of(server, _PORT), port) if sentinel is one else [*found.shut_out, *sentinel.shut_out(port)]
-    )
-    found = replace(found, changes={**found.changes, **rules.fixes_for_sentinels(sentinel, watcher, _SENTINEL_PORT)})
-    return replace(found, unseen=[*found.unseen, *unseen], comments=comments, covers=[one, sentinel], shut_out=closed)
+def _undetermined_sentinel_settings(configuration: Configuration) -> Iterator[str]:
+    """Yield a description of each Sentinel setting that the manifests do not show."""
+    if not configuration.master:
+        yield "the name of the master: if the Sentinels monitor only one, holdfast uses that"
+    if not configuration.quorum:
+        yield "how many Sentinels must agree that the master is down"
+    if not configuration.silent_ms:
+        yield "how long the Sentinels wait before an unresponsive master counts as down"
 
 
-def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
-    """Proxies, Services that lead to the master alone, and asking the Sentinels or the first pod's own name."""
-    entry, port = found.entry, found.entry.get("port", _PORT)
-    writing = [one for one in proxies if not one.is_for_reads]
-    services = services_for_writes(found.covers[0], port, fails_over="sentinel" in entry or "failover_by" in entry)
-    last = SENTINELS if "sentinel" in entry else entry.get("writes_to", "")
-    usual = SENTINELS if "sentinel" in entry else next(iter(listed(entry.get("service"))), "")
-    distinct = {one.workload: one for one in writing}.values()
-    found = replace(
-        found,
-        what="; ".join([found.what, *(one.told for one in distinct)]),
-        risks=[*found.risks, *(risk for one in distinct for risk in one.risks(rules.PROXY_PROMISES))],
-        covers=[*found.covers, *dict.fromkeys(one.workload for one in proxies)],
-        shut_out=[*found.shut_out, *(told for one in writing for told in one.workload.shut_out(one.target))],
-    )
-    asked = [one.partition(":")[0] for one in listed(entry.get("sentinel", {}).get("service"))]
-    return with_ways(found, [*(one.address(port) for one in writing), *services, last], usual, mentions, asked)
+def _add_write_endpoints(result: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
+    """Return the discovery result with the endpoints through which applications can write.
+
+    These are proxies, Services that select only the master, and either a Sentinel lookup or the first pod's DNS name.
+    """
+    entry = result.entry
+    port = entry.get("port", _PORT)
+    write_proxies = [proxy for proxy in proxies if not proxy.is_for_reads]
+    services = services_for_writes(result.covers[0], port, fails_over="sentinel" in entry or "failover_by" in entry)
+    if "sentinel" in entry:
+        direct_endpoint = default_endpoint = SENTINELS
+    else:
+        direct_endpoint = entry.get("writes_to", "")
+        default_endpoint = next(iter(listed(entry.get("service"))), "")
+
+    summaries = [result.what]
+    risks = list(result.risks)
+    proxy_by_workload = {proxy.workload: proxy for proxy in write_proxies}
+    for proxy in proxy_by_workload.values():
+        summaries.append(proxy.told)
+        risks.extend(proxy.risks(rules.PROXY_PROMISES))
+    blocked = list(result.shut_out)
+    for proxy in write_proxies:
+        blocked.extend(proxy.workload.shut_out(proxy.target))
+    covered = [*result.covers, *dict.fromkeys(proxy.workload for proxy in proxies)]
+    result = replace(result, what="; ".join(summaries), risks=risks, covers=covered, shut_out=blocked)
+
+    sentinel_services = [service.partition(":")[0] for service in listed(entry.get("sentinel", {}).get("service"))]
+    endpoints = [*(proxy.address(port) for proxy in write_proxies), *services, direct_endpoint]
+    return with_ways(result, endpoints, default_endpoint, mentions, sentinel_services)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from itertools import pairwise
 from typing import Protocol
 
 from holdfast.base.errors import Broken, Unknown
@@ -23,124 +24,133 @@ from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView
 from holdfast.stores.redis.writer import remove
 
-_PATIENCE_S = 90.0  # seconds to wait for a lost server: longer than promised, so that lateness is measured
-_LOSSES_S = 300.0  # seconds that a value lives which is to outlive every server: four losses of a minute each
-_DRIFT_S = 3.0  # TTLs are reported in whole seconds, and node clocks differ a little
+_RECOVERY_TIMEOUT_S = 90.0  # longer than promised, so that a late recovery can be measured
+_VALUE_TTL_S = 300.0  # long enough for the value to outlast four server losses of a minute each
+_TTL_TOLERANCE_S = 3.0  # TTLs are reported in whole seconds, and node clocks differ a little
 
 
 @dataclass(frozen=True, slots=True)
 class Value:
-    """What is stored, and under which name it is found."""
+    """A test value, and the name that it is stored under."""
 
     name: str
     content: str
-    key: str = ""  # under which the Redis has it; empty: some key that has the name in it
+    key: str = ""  # the exact Redis key; if empty, any key that contains the name
 
 
 class ValueClient(Protocol):
-    """Stores a value and reads it back as its owner would."""
+    """Stores a test value and reads it back, either directly or through an application."""
 
     @property
     def word(self) -> str:
-        """What the value is to its owner, such as basket."""
+        """The noun that messages use for the value, such as "basket"."""
 
     @property
     def place(self) -> str:
-        """Where it is read back, such as "the master"."""
+        """The phrase that messages use for where the value is read back, such as "the master"."""
 
     def put(self, world: World, value: Value, seconds: int) -> None:
-        """Stores it for so long. Raises Broken with the cause when that is refused."""
+        """Store the value with a TTL of `seconds`. Raise Broken with the cause if the write is rejected."""
 
     def show(self, world: World, value: Value) -> ValueReading:
-        """What its owner is shown now."""
+        """Read the value and its remaining TTL, as a user of this client would see them."""
 
     def plain(self, stored: str) -> str:
-        """The content as it was given, from what the Redis has."""
+        """Decode the raw string that Redis holds into the content that was originally stored."""
 
 
 @dataclass(frozen=True, slots=True)
 class DirectValueClient:
-    """Without a system the value is written to the Redis itself, and read from its master."""
+    """A `ValueClient` that writes to and reads from the master directly, with no application in between."""
 
     word: str = "value"
     place: str = "the master"
 
     def put(self, world: World, value: Value, seconds: int) -> None:
-        """Written to the master; it ends by itself."""
+        """Write the value to the master, with a TTL of `seconds`."""
         cache = redis_of(world.installation)
         cache.ask_server(master_of(cache.view()), ["SET", value.name, value.content, "EX", str(seconds)])
 
     def show(self, world: World, value: Value) -> ValueReading:
+        """Read the value and its remaining TTL from the current master."""
         master = master_of(redis_of(world.installation).view())
-        return replace(_on_server(world.installation, self, master, value), place=self.place)
+        return replace(_read_from_server(world.installation, self, master, value), place=self.place)
 
     def plain(self, stored: str) -> str:
+        """Return the stored string unchanged, because this client does not encode its values."""
         return stored
 
 
 @dataclass(frozen=True, slots=True)
 class KeptValue:
-    """A value that was stored for so many seconds, at some moment between `before` and `after`."""
+    """A test value that was stored with a TTL of `seconds`, at some time between `before` and `after`."""
 
     keeper: ValueClient
     value: Value
     seconds: float
-    before: float  # on the suite's clock
+    before: float  # on holdfast's clock
     after: float
 
 
 @dataclass(frozen=True, slots=True)
 class ValueReading:
-    """What was found at one place, asked between `before` and `after`."""
+    """The result of reading the test value from one server or client, at some time between `before` and `after`."""
 
-    place: str  # the client's place, or the name of a server
-    content: str | None  # None: it is not there
-    left: float  # seconds of lifetime that remain; negative: it has none
+    place: str  # the client's `place`, or the name of a server
+    content: str | None  # None if the value is missing
+    left: float  # the remaining TTL in seconds; negative if the key never expires
     before: float
     after: float
-    trouble: str = ""  # why nothing could be read
+    trouble: str = ""  # why the read failed
 
-    def wrong(self, kept: KeptValue) -> list[str]:
-        word = kept.keeper.word
+    def wrong(self, stored: KeptValue) -> list[str]:
+        """Describe how this reading differs from what was stored: unreadable, missing, changed, or with a wrong TTL."""
+        noun = stored.keeper.word
         if self.trouble:
             return [f"{self.place} {self.trouble}"]
         if self.content is None:
-            return [f"{self.place} does not have the {word} any more"]
-        found = [] if self.content == kept.value.content else [f"{self.place} has another content: {self.content!r}"]
+            return [f"{self.place} does not have the {noun} any more"]
+        problems: list[str] = []
+        if self.content != stored.value.content:
+            problems.append(f"{self.place} has different content than was stored: {self.content!r}")
         if self.left < 0:
-            return [*found, f"{self.place} keeps the {word} for ever"]
-        latest = kept.after + kept.seconds + _DRIFT_S - self.before
-        earliest = kept.before + kept.seconds - _DRIFT_S - self.after
-        if not earliest <= self.left <= latest:
-            found.append(f"{self.place} keeps it for {self.left:.0f} s, not for {earliest:.0f} to {latest:.0f} s")
-        return found
+            return [*problems, f"{self.place} has no TTL for the {noun}, so it never expires"]
+        max_ttl = stored.after + stored.seconds + _TTL_TOLERANCE_S - self.before
+        min_ttl = stored.before + stored.seconds - _TTL_TOLERANCE_S - self.after
+        if not min_ttl <= self.left <= max_ttl:
+            problems.append(
+                f"{self.place} reports a TTL of {self.left:.0f} s instead of {min_ttl:.0f} to {max_ttl:.0f} s"
+            )
+        return problems
 
 
 @dataclass(frozen=True, slots=True)
 class ServerLoss:
-    """A server that was lost, and what was found when it was back."""
+    """The crash or kill of one server, and the readings of the test value after it."""
 
     server: str
     how: str
     was_master: bool
-    back: float | None  # seconds until all agreed again, this server included; None: not within _PATIENCE_S
-    trouble: str  # what was still wrong then
+    back: float | None  # seconds until the server had rejoined and Redis was healthy; None if the wait timed out
+    trouble: str  # what was still wrong at the timeout
     on_servers: Sequence[ValueReading]
-    shown: ValueReading  # to its owner
+    shown: ValueReading  # read through the client that stored the value
 
     def __str__(self) -> str:
         role = "master" if self.was_master else "replica"
-        return f"{role} {self.server} {self.how}, {f'back after {self.back:.1f} s' if self.back else 'not back'}"
+        recovery = f"back after {self.back:.1f} s" if self.back else "not back"
+        return f"{role} {self.server} {self.how}, {recovery}"
 
     @property
     def emptied(self) -> bool:
-        read = [one for one in self.on_servers if not one.trouble]
-        return bool(read) and all(one.content is None for one in read)
+        """Whether at least one server responded, and none of those that did still has the test value."""
+        successful = [reading for reading in self.on_servers if not reading.trouble]
+        return bool(successful) and all(reading.content is None for reading in successful)
 
 
 @dataclass(frozen=True, slots=True)
 class ServerLosses:
-    """All losses of one scenario in their order; it ends early when the value is gone."""
+    """The server losses of one scenario, in order. The sequence stops early if the test value is gone."""
 
     kept: KeptValue
     servers: int
@@ -151,171 +161,206 @@ class ServerLosses:
 
 
 def keep_value(world: World) -> KeptValue:
-    """Writes a value to the master and waits until every server has it. Raises Broken when that does not come."""
+    """Write a test value to the master, and wait until every server has it. Raise Broken on timeout."""
     redis = redis_of(world.installation)
     demand_room(redis)
-    name, noted = redis.key(f"{new_ledger(redis.system)}:kept:000000"), redis.note_keys()  # as `uninstall` finds it
-    world.register("remove the value", lambda: remove(redis, [name], noted), keepable=True)
-    return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)
+    name = redis.key(f"{new_ledger(redis.system)}:kept:000000")  # in the format that `holdfast uninstall` looks for
+    leftover_record = redis.note_keys()
+    world.register("remove the value", lambda: remove(redis, [name], leftover_record), keepable=True)
+    return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _VALUE_TTL_S)
 
 
 def kept_value(world: World) -> Comparison:
-    """The value as the master had it after each loss."""
+    """Compare the stored test value with what the master returned after each server loss."""
     return Comparison("value", show_the_value().complaints(world.things.get(ServerLosses)))
 
 
-def store_everywhere(world: World, keeper: ValueClient, value: Value, seconds: float) -> KeptValue:
-    """Stores a value and waits until every server has it. Raises Broken when that does not come."""
-    system, before = world.installation, SYSTEM_CLOCK.now()
-    keeper.put(world, value, int(seconds))
-    kept = KeptValue(keeper, value, seconds, before, SYSTEM_CLOCK.now())
-    everywhere = lies_on(redis_of(system).holding, kept)
-    reason = f"A {keeper.word} was not copied to every server of the {redis_of(system).name}"
-    world.eventually(lambda _: _on_servers(system, kept), everywhere, world.suite.limits.at_rest, reason)
-    return kept
+def store_everywhere(world: World, client: ValueClient, value: Value, seconds: float) -> KeptValue:
+    """Store a value with a TTL of `seconds`, and wait until every server has it. Raise Broken on timeout."""
+    system = world.installation
+    started_at = SYSTEM_CLOCK.now()
+    client.put(world, value, int(seconds))
+    stored = KeptValue(client, value, seconds, started_at, SYSTEM_CLOCK.now())
+    on_all_servers = lies_on(redis_of(system).holding, stored)
+    headline = f"A {client.word} was not replicated to every server of the {redis_of(system).name}"
+    world.eventually(
+        lambda _: _read_from_all_servers(system, stored), on_all_servers, world.suite.limits.at_rest, headline
+    )
+    return stored
 
 
-def lies_on(servers: int, kept: KeptValue) -> ComplaintMatcher[Sequence[ValueReading]]:
+def lies_on(server_count: int, stored: KeptValue) -> ComplaintMatcher[Sequence[ValueReading]]:
+    """Match if at least `server_count` servers were read, and each has the stored value with the right TTL."""
+
     def complaints(readings: Sequence[ValueReading]) -> list[str]:
-        few = [f"{len(readings)} servers instead of {servers}"] if len(readings) < servers else []
-        return few + [text for one in readings for text in one.wrong(kept)]
+        problems: list[str] = []
+        if len(readings) < server_count:
+            problems.append(f"found {len(readings)} servers instead of {server_count}")
+        for reading in readings:
+            problems.extend(reading.wrong(stored))
+        return problems
 
-    return without_complaints(f"the {kept.keeper.word} on {servers} servers", complaints)
+    return without_complaints(f"the {stored.keeper.word} on {server_count} servers", complaints)
 
 
 def lose_every_server(world: World) -> ServerLosses:
-    """The master crashes and returns; then each server is deleted by force, the next when the one before is back."""
+    """Crash the master, then force-delete each server in turn. After each loss, wait for recovery and read the test
+    value.
+    """
     refuse_loss(world, redis_of(world.installation))
-    kept, view = world.things.get(KeptValue), redis_of(world.installation).view()
-    losses = [_lose(world, kept, master_of(view).name, PodLoss.CRASH)]
+    stored = world.things.get(KeptValue)
+    view = redis_of(world.installation).view()
+    losses = [_lose_server(world, stored, master_of(view).name, PodLoss.CRASH)]
     for name in sorted(server.pod.name for server in view.servers):
         if losses[-1].back is None or losses[-1].emptied:
-            break  # the promise is broken already; another loss would hide how
-        losses.append(_lose(world, kept, name, PodLoss.KILL))
-    rows = [
-        (str(loss), "; ".join(f"{one.place} {one.left:.0f} s" for one in [*loss.on_servers, loss.shown]))
-        for loss in losses
-    ]
-    attach_table(f"Servers lost, and the lifetime of the {kept.keeper.word} then", ["loss", "lifetime"], rows)
-    return ServerLosses(kept, len(view.servers), losses)
+            break  # the promise is already broken, and another loss would hide the cause
+        losses.append(_lose_server(world, stored, name, PodLoss.KILL))
+    rows: list[tuple[str, str]] = []
+    for loss in losses:
+        ttls = [f"{reading.place} {reading.left:.0f} s" for reading in [*loss.on_servers, loss.shown]]
+        rows.append((str(loss), "; ".join(ttls)))
+    attach_table(f"TTL of the {stored.keeper.word} after each server loss", ["loss", "remaining TTL"], rows)
+    return ServerLosses(stored, len(view.servers), losses)
 
 
-def _lose(world: World, kept: KeptValue, name: str, pod_loss: PodLoss) -> ServerLoss:
-    system, ready = world.installation, injector(world)
+def _lose_server(world: World, stored: KeptValue, name: str, pod_loss: PodLoss) -> ServerLoss:
+    """Crash or kill the named server, wait for it to rejoin, and read the test value from every server."""
+    system = world.installation
+    fault_injector = injector(world)
     view = redis_of(system).view()
     pod = next((server.pod for server in view.servers if server.pod.name == name), None)
     if pod is None:
-        raise Unknown(f"the server {name} is not there to be lost: {view}")
+        raise Unknown(f"the server {name} no longer exists, so the fault cannot be injected: {view}")
     was_master = view.master is not None and view.master.pod.name == name
-    # The report, and plugins that override `lost`, know a crash here by the word "crashed".
-    how = "crashed" if pod_loss is PodLoss.CRASH else pod_loss
+    # The report, and plugins that override `lost`, recognise this crash by the word "crashed".
+    loss_kind = "crashed" if pod_loss is PodLoss.CRASH else pod_loss
     is_first = pod_loss is PodLoss.CRASH  # only the first loss is subject to all guards
-    since = SYSTEM_CLOCK.now()
-    ready.end(ready.inject(redis_of(system).lost(pod, how), [], [pod], alongside=not is_first))
-    trouble = _await_back(world, name)
-    back = None if trouble else SYSTEM_CLOCK.now() - since
-    shown = kept.keeper.show
-    return ServerLoss(name, how, was_master, back, trouble, _on_servers(system, kept), shown(world, kept.value))
+    started_at = SYSTEM_CLOCK.now()
+    injection = fault_injector.inject(redis_of(system).lost(pod, loss_kind), [], [pod], alongside=not is_first)
+    fault_injector.end(injection)
+    problem = _wait_for_recovery(world, name)
+    recovery_s = None if problem else SYSTEM_CLOCK.now() - started_at
+    server_readings = _read_from_all_servers(system, stored)
+    client_reading = stored.keeper.show(world, stored.value)
+    return ServerLoss(name, loss_kind, was_master, recovery_s, problem, server_readings, client_reading)
 
 
-def _await_back(world: World, name: str) -> str:
-    """Waits until the server is ready and all agree on one master; returns what is still wrong at the end."""
+def _wait_for_recovery(world: World, name: str) -> str:
+    """Wait until the named server is ready and Redis is healthy.
+
+    Return an empty string on success, or a description of what was still wrong at the timeout.
+    """
     system = world.installation
-    whole = redis_of(system).whole()
+    is_healthy = redis_of(system).whole()
 
-    def complaints(seen: tuple[CacheView, Sequence[Pod]]) -> list[str]:
-        view, ready = seen
-        away = [] if name in {pod.name for pod in ready} else [f"{name} is not ready"]
-        return [*away, *whole.complaints(view)]
+    def complaints(state: tuple[CacheView, Sequence[Pod]]) -> list[str]:
+        view, ready_pods = state
+        not_ready = [] if name in {pod.name for pod in ready_pods} else [f"{name} is not ready"]
+        return [*not_ready, *is_healthy.complaints(view)]
 
-    def look(_: object) -> tuple[CacheView, Sequence[Pod]]:
+    def poll(_: object) -> tuple[CacheView, Sequence[Pod]]:
         return redis_of(system).view(), system.parts.ready_pods(redis_of(system).name)
 
-    matcher = without_complaints("the server back and one master with all replicas", complaints)
+    matcher = without_complaints("the server is ready, and one master has all its replicas", complaints)
     try:
-        world.eventually(look, matcher, _PATIENCE_S, f"{name} is away")
+        world.eventually(poll, matcher, _RECOVERY_TIMEOUT_S, f"{name} has not recovered")
     except Broken as broken:
         return "; ".join(broken.explanation.observations) or broken.explanation.headline
     return ""
 
 
-def _on_servers(system: Installation, kept: KeptValue) -> list[ValueReading]:
-    return [_on_server(system, kept.keeper, pod, kept.value) for pod in redis_of(system).holders()]
+def _read_from_all_servers(system: Installation, stored: KeptValue) -> list[ValueReading]:
+    """Read the test value and its TTL from every server that should have it."""
+    return [_read_from_server(system, stored.keeper, pod, stored.value) for pod in redis_of(system).holders()]
 
 
-def _on_server(system: Installation, keeper: ValueClient, pod: Pod, value: Value) -> ValueReading:
-    before = SYSTEM_CLOCK.now()
+def _read_from_server(system: Installation, client: ValueClient, pod: Pod, value: Value) -> ValueReading:
+    """Read the test value and its TTL from one server. If the server fails, the reading holds the error."""
+    started_at = SYSTEM_CLOCK.now()
     try:
         keys = [value.key] if value.key else redis_of(system).keys_of(pod, f"*{value.name}*")
         if not keys:
-            return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now())
-        text, left = redis_of(system).ask_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
+            return ValueReading(pod.name, None, 0.0, started_at, SYSTEM_CLOCK.now())
+        text, ttl_ms = redis_of(system).ask_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
     except (ObserverError, RespError) as error:
         if is_own_trouble(error):
             raise
-        return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now(), f"does not answer: {error}")
-    content = None if text is None else keeper.plain(str(text))
-    # The answer comes in milliseconds.
-    return ValueReading(pod.name, content, int(left) / 1000, before, SYSTEM_CLOCK.now())
+        return ValueReading(pod.name, None, 0.0, started_at, SYSTEM_CLOCK.now(), f"does not respond: {error}")
+    content = None if text is None else client.plain(str(text))
+    return ValueReading(pod.name, content, int(ttl_ms) / 1000, started_at, SYSTEM_CLOCK.now())
 
 
 def master_of(view: CacheView) -> Pod:
+    """Return the master's pod. Raise Unknown if there is no master."""
     if view.master is None:
         raise Unknown(f"there is no master: {view}")
     return view.master.pod
 
 
 def come_back_with_the_value(limit: float) -> ComplaintMatcher[ServerLosses]:
-    """Matches when every lost server was back in time and each time every server had the value unchanged.
+    """Match if every lost server recovered within `limit` seconds, and all servers still had the test value each time.
 
-    Raises Unknown when no server that held the master's role was lost: a lost replica alone proves nothing.
+    The matcher raises Unknown if the evidence is incomplete. For example, losing only replicas proves nothing.
     """
 
-    def complaints(seen: ServerLosses) -> list[str]:
-        found = [text for loss in seen.losses for text in _wrong_on_servers(seen.kept, loss, limit)]
-        return found or _doubts(seen)
+    def complaints(result: ServerLosses) -> list[str]:
+        problems: list[str] = []
+        for loss in result.losses:
+            problems.extend(_problems_after_loss(result.kept, loss, limit))
+        if not problems:
+            _require_complete_evidence(result)
+        return problems
 
-    return without_complaints(f"every server back within {limit:g} s, with what it kept", complaints)
+    return without_complaints(f"every server recovers within {limit:g} s, with its data", complaints)
 
 
-def _wrong_on_servers(kept: KeptValue, loss: ServerLoss, limit: float) -> list[str]:
-    found = []
+def _problems_after_loss(stored: KeptValue, loss: ServerLoss, limit: float) -> list[str]:
+    """Describe what went wrong after one server loss: a late recovery, or a missing or changed test value."""
+    problems: list[str] = []
     if loss.emptied:
-        lost = f"{'the master ' * loss.was_master}{loss.server} was {loss.how}"
-        found.append(f"the {kept.keeper.word} is gone from the cache: it is on no server after {lost}")
+        server = f"the master {loss.server}" if loss.was_master else loss.server
+        problems.append(
+            f"the {stored.keeper.word} is gone from the cache: no server has it after {server} was {loss.how}"
+        )
     if loss.back is None:
-        found.append(f"{loss.server} was not back after {_PATIENCE_S:g} s: {loss.trouble}")
+        problems.append(f"{loss.server} had not recovered after {_RECOVERY_TIMEOUT_S:g} s: {loss.trouble}")
     elif loss.back > limit:
-        found.append(f"{loss.server} was back after {loss.back:.1f} s only")
-    return found + [text for one in loss.on_servers for text in one.wrong(kept)]
+        problems.append(f"{loss.server} took {loss.back:.1f} s to recover, but the limit is {limit:g} s")
+    for reading in loss.on_servers:
+        problems.extend(reading.wrong(stored))
+    return problems
 
 
-def _doubts(seen: ServerLosses) -> list[str]:
-    if not any(loss.was_master for loss in seen.losses):
-        raise Unknown("no server that held the master's role was lost: nothing is known of its data")
-    if len({loss.server for loss in seen.losses if PodLoss.parse(loss.how) is PodLoss.KILL}) < seen.servers:
-        raise Unknown(f"not every server was lost: {seen}")
-    if any(len(loss.on_servers) != seen.servers for loss in seen.losses):
-        raise Unknown(f"not every server was read: {seen}")
-    over = seen.kept.before + seen.kept.seconds
-    if any(one.after > over for loss in seen.losses for one in [*loss.on_servers, loss.shown]):
-        raise Unknown(f"it took longer than the {seen.kept.keeper.word} was to be kept ({seen.kept.seconds:g} s)")
-    return []
+def _require_complete_evidence(result: ServerLosses) -> None:
+    """Raise Unknown unless every server, including a master, was killed and read before the test value expired."""
+    if not any(loss.was_master for loss in result.losses):
+        raise Unknown("the faults hit only replicas, so they do not show whether the master keeps its data")
+    killed = {loss.server for loss in result.losses if PodLoss.parse(loss.how) is PodLoss.KILL}
+    if len(killed) < result.servers:
+        raise Unknown(f"not every server was killed, so the test is incomplete: {result}")
+    if any(len(loss.on_servers) != result.servers for loss in result.losses):
+        raise Unknown(f"not every server was read after each loss, so the test is incomplete: {result}")
+    stored = result.kept
+    expires_at = stored.before + stored.seconds
+    for loss in result.losses:
+        if any(reading.after > expires_at for reading in [*loss.on_servers, loss.shown]):
+            raise Unknown(f"the test took longer than the TTL of the {stored.keeper.word} ({stored.seconds:g} s)")
 
 
 def show_the_value() -> ComplaintMatcher[ServerLosses]:
-    """Matches when its owner was shown the value unchanged each time, with a lifetime that only falls."""
+    """Match if the client read the test value unchanged after each server loss, and its TTL never increased."""
 
-    def complaints(seen: ServerLosses) -> list[str]:
-        shown = [loss.shown for loss in seen.losses]
-        if not shown:
-            raise Unknown(f"{seen.kept.keeper.place} was never asked for the {seen.kept.keeper.word}")
-        lefts = [one.left for one in shown if not one.trouble and one.content is not None]
-        rising = [text for text in map(_risen, lefts, lefts[1:]) if text]
-        return [text for one in shown for text in one.wrong(seen.kept)] + rising
+    def complaints(result: ServerLosses) -> list[str]:
+        readings = [loss.shown for loss in result.losses]
+        if not readings:
+            raise Unknown(f"the {result.kept.keeper.word} was never read back from {result.kept.keeper.place}")
+        problems: list[str] = []
+        for reading in readings:
+            problems.extend(reading.wrong(result.kept))
+        ttls = [reading.left for reading in readings if not reading.trouble and reading.content is not None]
+        for earlier, later in pairwise(ttls):
+            if later > earlier:
+                problems.append(f"the remaining TTL rose from {earlier:.0f} s to {later:.0f} s")
+        return problems
 
-    return without_complaints("what was stored, for ever shorter", complaints)
-
-
-def _risen(earlier: float, later: float) -> str:
-    return f"its lifetime rose from {earlier:.0f} s to {later:.0f} s" if later > earlier else ""
+    return without_complaints("the stored content, with a TTL that only decreases", complaints)

@@ -1,4 +1,4 @@
-"""Incidents of a Redis: its master is lost or frozen, its replicas are away, or all of it is."""
+"""Judges Redis incidents: a lost or frozen master, frozen replicas, or a complete outage."""
 
 from __future__ import annotations
 
@@ -22,22 +22,29 @@ from holdfast.scenario.judging.judgement import Figure
 from holdfast.scenario.world import World
 from holdfast.stores.redis import rules
 from holdfast.stores.redis.cluster import redis_of
-from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
+from holdfast.stores.redis.view import (
+    CacheView,
+    SentinelView,
+    SentinelViews,
+    alone,
+    describe_reported_masters,
+    sentinels_without_replicas,
+)
 from holdfast.stores.redis.writer import read_at
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Measurement
 
-_SWITCHED = "+switch-master"
-_JOURNAL_S = 300  # seconds of the Sentinels' logs that are read
-_NEEDED = 40  # writes tried in the time in which all must be refused: two seconds of them
-_UNSYNCED_S = 2.0  # for which `everysec` puts a write to the file off while an fsync is under way
-_SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
+_SWITCH_EVENT = "+switch-master"
+_LOG_WINDOW_S = 300  # how far back the Sentinels' logs are read
+_MIN_REJECTED_WRITES = 40  # two seconds of writes; fewer do not prove that the master rejects them all
+_FSYNC_DELAY_S = 2.0  # how long `appendfsync everysec` may postpone a write to the file while an fsync is running
+_MIN_REPLICAS_SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
 
 
 @dataclass(slots=True)
 class MasterFailover(Failover):
-    """What is known of one incident of a Redis; the primary is its master."""
+    """One fault against a Redis under traffic, with the state of its servers and Sentinels before the fault."""
 
     before: CacheView
     noun: str = field(default=CACHE, kw_only=True)
@@ -45,191 +52,263 @@ class MasterFailover(Failover):
 
     @property
     def name(self) -> str:
-        """The host name or address by which the Sentinels named the master."""
-        return next((one.master for one in self.before.watchers if not one.error), "")
+        """The master's host name or address before the fault, as the Sentinels reported it. Empty without
+        Sentinels.
+        """
+        return next((sentinel.master for sentinel in self.before.watchers if not sentinel.error), "")
 
     @property
     def term(self) -> int:
+        """Always 0, because Redis has no election term for holdfast to compare."""
         return 0
 
     def blame(self, limit: float) -> list[str]:
-        """Add the dead members that the Sentinels remembered before the fault."""
+        """Return the findings that may explain a slow failover, including dead members that the Sentinels still listed
+        before the fault.
+        """
         redis = redis_of(self.system)
-        remembered = about(redis.name, rules.detect_dead_members(self.before, redis.entry))
-        return [*Failover.blame(self, limit), *blamed(self.world, remembered)]
+        dead_members = about(redis.name, rules.detect_dead_members(self.before, redis.entry))
+        return [*Failover.blame(self, limit), *blamed(self.world, dead_members)]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """Add a second master, or else the writes that were refused because the master had no replica."""
+        """Return the likely causes of the downtime that was measured in `seen`.
+
+        Redis adds two to the general ones: a second master, or else a master that rejected writes because it had no
+        replica.
+        """
         causes = [] if seen.bounds.recovered else rules.detect_several_masters(redis_of(self.system).view())
         causes = causes or rules.detect_refusals_without_replica(self.traffic.attempts(seen.probe), self.fault)
         return [*Failover.explain(self, seen, limit), *blamed(self.world, about(self.store.name, causes))]
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
-        """Every Sentinel names the same other server. The servers are not queried: a frozen one would delay it."""
+        """Wait until a replica is promoted. On timeout, raise Broken with `reason` as the headline.
+
+        With Sentinels, all must report the same new master. The servers are not queried, because a frozen one would
+        delay the check.
+        """
         if not self.before.watchers:
             Failover.demand_promotion(self, limit, reason)
             self.replaced = True
             return
-        former = {(one.master, one.port) for one in self.before.watchers}
+        old_addresses = {(sentinel.master, sentinel.port) for sentinel in self.before.watchers}
 
-        def complaints(seen: Sequence[SentinelView]) -> list[str]:
-            places = {(watcher.master, watcher.port) for watcher in seen if not watcher.error}
-            if len(places) == 1 and places.isdisjoint(former):
+        def complaints(sentinels: Sequence[SentinelView]) -> list[str]:
+            addresses = {(sentinel.master, sentinel.port) for sentinel in sentinels if not sentinel.error}
+            if len(addresses) == 1 and addresses.isdisjoint(old_addresses):
                 return []
-            names = {host for host, _ in places}
-            named = f"the Sentinels name {' and '.join(sorted(names)) or 'nobody'}"
-            return [*sentinels_without_replicas(seen), *alone(seen), *self.blame(limit or math.inf), named]
+            reported = describe_reported_masters(host for host, _ in addresses)
+            return [*sentinels_without_replicas(sentinels), *alone(sentinels), *self.blame(limit or math.inf), reported]
 
-        matcher = without_complaints("another master named by all Sentinels", complaints)
+        matcher = without_complaints("all Sentinels report the same new master", complaints)
         within = self.promotion_time(limit)
         self.world.eventually(lambda _: SentinelViews(redis_of(self.system).watchers()), matcher, within, reason)
         if not _that_switched(self):
-            raise Unknown("the switch is in the log of no Sentinel, although all of them name another master")
+            raise Unknown("all Sentinels report a new master, but none of their logs confirms it with +switch-master")
         self.replaced = True
 
     def demand_writes_again(self, limit: float) -> None:
-        """Where no write could be replicated, the time counts from the return of the replicas."""
-        if refused := self.world.things.find(RefusedWrites):  # the writer has ended
+        """Raise Broken unless writes succeed again within `limit` seconds.
+
+        If the fault froze all replicas, so that no write could be replicated, the time counts from when they resumed.
+        """
+        if refused := self.world.things.find(RefusedWrites):  # the write probe has already stopped
             expect(refused, accepts_again(limit), f"The cache did not accept new data again within {limit:g} s")
         else:
             demand_writes(self, self.noun, limit)
 
     def figures(self, limit: float) -> Sequence[Figure]:
-        """The master before and after, and the unreplicated writes."""
+        """Return report rows with the master before and after the fault, and the number of unreplicated writes."""
         del limit
         master = redis_of(self.system).view().master
-        after = master.pod.name if master else "no member"
-        how = "in place" if after == self.leader.name else "promotion"
-        uncopied = sum(one.outcome == "uncopied" for one in self.traffic.attempts(*self.traffic.writers))
-        return [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a replica", str(uncopied))]
+        new_master = master.pod.name if master else "no member"
+        recovery = "in place" if new_master == self.leader.name else "promotion"
+        unreplicated = sum(attempt.outcome == "uncopied" for attempt in self.traffic.attempts(*self.traffic.writers))
+        return [
+            ("outcome", f"{recovery}: {self.leader.name}, then {new_master}"),
+            ("written without a replica", str(unreplicated)),
+        ]
 
     def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Without failover, a crash may cost the last writes that `appendfsync` has not forced to disk."""
+        """Return the verdict without its lost writes, if `appendfsync` allows all of them to be lost.
+
+        A Redis without failover may lose the writes of the last two seconds before a crash, which were not yet on disk.
+        """
         redis = redis_of(self.system)
         if redis.entry.failover or not verdict.lost or redis.risks(Deadline(LOOK_S)):
             return verdict
         policy = redis.setting(redis.leading_pod(), "appendfsync") or "everysec"
-        since, attempts = self.fault - _UNSYNCED_S, self.traffic.attempts(*self.traffic.writers)
-        last = {f"{one.probe}-{one.seq:06d}" for one in attempts if since <= one.end and one.start <= self.in_effect}
-        if policy == "always" or not last.issuperset(verdict.lost):
+        window_start = self.fault - _FSYNC_DELAY_S
+        unsynced_ids: set[str] = set()
+        for attempt in self.traffic.attempts(*self.traffic.writers):
+            if window_start <= attempt.end and attempt.start <= self.in_effect:
+                unsynced_ids.add(f"{attempt.probe}-{attempt.seq:06d}")
+        if policy == "always" or not unsynced_ids.issuperset(verdict.lost):
             return verdict
-        allowed = f"{len(verdict.lost)} writes of the last {_UNSYNCED_S:g} s are lost, as appendfsync {policy} allows"
+        allowed = (
+            f"{len(verdict.lost)} writes from the last {_FSYNC_DELAY_S:g} s before the fault were lost, "
+            f"as appendfsync {policy} allows"
+        )
         attach_text("Loss that the settings allow", f"{verdict.place}: {allowed}")
         return replace(verdict, lost=[])
 
 
 def _that_switched(incident: Incident) -> list[str]:
-    """The Sentinels whose logs have +switch-master, or that write no log."""
-    system, found = incident.system, []
+    """Return the names of the Sentinel pods that logged +switch-master. A pod with an empty log counts too."""
+    system = incident.system
+    names: list[str] = []
     for pod in redis_of(system).sentinels.ready_pods():
         container = redis_of(system).sentinel.container
-        told = system.cluster.logs(system.namespace, pod.name, container, since_s=_JOURNAL_S)
-        found += [pod.name] if _SWITCHED in told or not told.strip() else []
-    return found
+        log = system.cluster.logs(system.namespace, pod.name, container, since_s=_LOG_WINDOW_S)
+        if _SWITCH_EVENT in log or not log.strip():
+            names.append(pod.name)
+    return names
 
 
 def demand_former_master_follows(world: World, limit: float) -> None:
-    """Raises Broken unless the former master is a replica and all are online, in time after its return."""
-    incident, followers = MasterFailover.of(world), redis_of(world.installation).holding - 1
+    """Raise Broken unless all replicas, including the old master, are online `limit` seconds after the fault ends."""
+    incident = MasterFailover.of(world)
+    expected_replicas = redis_of(world.installation).holding - 1
 
     def complaints(view: CacheView) -> list[str]:
-        former = next((server for server in view.servers if server.pod.name == incident.leader.name), None)
+        problems: list[str] = []
+        name = incident.leader.name
+        former = next((server for server in view.servers if server.pod.name == name), None)
         role = former.role if former else "gone"
-        wrong = [] if role == "slave" else [f"the former master {incident.leader.name} is {role or 'silent'}"]
-        online = [text for text in (view.master.followers if view.master else ()) if "state=online" in text]
-        return wrong if len(online) == followers else [*wrong, f"{len(online)} replicas are online"]
+        if role != "slave":
+            problems.append(f"the former master {name} is {role or 'unresponsive'}")
+        replicas = view.master.followers if view.master else ()
+        online = sum("state=online" in replica for replica in replicas)
+        if online != expected_replicas:
+            problems.append(f"{online} replicas are online instead of {expected_replicas}")
+        return problems
 
     matcher: ComplaintMatcher[CacheView] = without_complaints(
-        f"{followers} replicas, the former master too", complaints
+        f"{expected_replicas} online replicas, including the former master", complaints
     )
     within = incident.left(incident.injection.fault.seconds) + limit
-    reason = "The former cache master has not become a follower"
-    world.eventually(lambda _: redis_of(world.installation).view(), matcher, within, reason)
+    headline = "The former cache master has not rejoined as a replica"
+    world.eventually(lambda _: redis_of(world.installation).view(), matcher, within, headline)
 
 
 @dataclass(frozen=True, slots=True)
 class RefusedWrites:
-    """The outcomes of writes while both replicas were frozen, and afterwards."""
+    """The outcomes of writes while all replicas were frozen, and afterwards."""
 
     limit: float
     tried: Sequence[Attempt]  # from `limit` seconds after the fault until its end
-    stored: LedgerVerdict  # all writes beside what the master has stored
-    settings: Mapping[str, str]  # of the master, which decide about refusing
-    back: float | None  # seconds from the end of the fault to the first copied write that lasts; None: not seen
+    stored: LedgerVerdict  # all writes, compared with what the master has stored
+    settings: Mapping[str, str]  # the master's min-replicas settings
+    back: float | None  # seconds from the end of the fault until writes were steadily replicated; None if never
 
     def __str__(self) -> str:
-        return f"{len(self.tried)} writes: {format_value(Counter(one.outcome for one in self.tried))}"
+        outcomes = Counter(attempt.outcome for attempt in self.tried)
+        return f"{len(self.tried)} writes: {format_value(outcomes)}"
 
 
 def refused_writes(world: World, limit: float) -> RefusedWrites:
-    """Reads what was refused and what was stored; ends the writer when it was served again, or patience is over."""
-    known = world.things.find(RefusedWrites)
-    if known and limit == known.limit:  # the writer has ended
-        return known
-    incident, traffic = MasterFailover.of(world), world.incident.traffic
-    # The replicas resume by themselves so many seconds after the first of them was sent SIGSTOP.
-    over = incident.fault + incident.injection.fault.seconds
+    """Return what happened to the writes while the replicas were frozen, from `limit` seconds into the fault.
+
+    This waits for the fault to end and for writes to recover or time out, and then stops the write probe.
+    """
+    cached = world.things.find(RefusedWrites)
+    if cached and limit == cached.limit:  # the write probe has already stopped
+        return cached
+    incident = MasterFailover.of(world)
+    traffic = world.incident.traffic
+    # The replicas resume by themselves. The fault's duration counts from the first SIGSTOP.
+    fault_end = incident.fault + incident.injection.fault.seconds
     incident.await_end()
-    traffic.settle(over, world.suite.limits.settle)
-    told = {name: redis_of(world.installation).setting(incident.leader, name) for name in _SETTINGS}
+    traffic.settle(fault_end, world.suite.limits.settle)
+    settings: dict[str, str] = {}
+    for name in _MIN_REPLICAS_SETTINGS:
+        value = redis_of(world.installation).setting(incident.leader, name)
+        if value is not None:
+            settings[name] = value
     journal = traffic.stop()
-    ways = traffic.endpoint_probes
-    attempts = [
-        [one for one in journal.attempts(name) if one.start < traffic.fault_watch.settled_until] for name in ways
+
+    attempts_per_endpoint: list[list[Attempt]] = []
+    for probe in traffic.endpoint_probes:
+        attempts_per_endpoint.append(
+            [attempt for attempt in journal.attempts(probe) if attempt.start < traffic.fault_watch.settled_until]
+        )
+    recovery_times = [_seconds_until_recovery(attempts, fault_end) for attempts in attempts_per_endpoint]
+    during_fault = [
+        attempt
+        for attempt in attempts_per_endpoint[0]
+        if incident.in_effect + limit <= attempt.start and attempt.end <= fault_end
     ]
-    backs = [_back(its, over) for its in attempts]
-    tried = [one for one in attempts[0] if incident.in_effect + limit <= one.start and one.end <= over]
-    settings = {name: value for name, value in told.items() if value is not None}
     stored = read_at(incident, incident.leader, incident.leader.name)
-    slowest = max(backs, key=lambda one: math.inf if one is None else one)
-    seen = RefusedWrites(limit, tried, stored, settings, slowest)
+    slowest = max(recovery_times, key=lambda seconds: math.inf if seconds is None else seconds)
+    writes = RefusedWrites(limit, during_fault, stored, settings, slowest)
     if journal.interrupted:
-        raise Unknown(f"the writer was interrupted: {journal.end_reason}")
-    back = "not seen" if seen.back is None else f"{seen.back:.1f} s after the replicas were let go on"
-    rows = [("promised", f"refused from {limit:g} s on"), ("seen", str(seen)), ("copied again", back)]
-    attach_table("Writes without a replica", ["figure", "value"], [*rows, *seen.settings.items()])
-    world.things.put(seen)
-    return seen
+        raise Unknown(f"the write probe was interrupted: {journal.end_reason}")
+
+    recovery = "not observed" if slowest is None else f"{slowest:.1f} s after the replicas resumed"
+    rows = [
+        ("promised", f"writes are rejected after {limit:g} s"),
+        ("observed", str(writes)),
+        ("replicated again", recovery),
+    ]
+    attach_table("Writes without a replica", ["figure", "value"], [*rows, *settings.items()])
+    world.things.put(writes)
+    return writes
 
 
-def _back(attempts: Sequence[Attempt], over: float) -> float | None:
-    """When copied writes went on for good."""
-    bad = max((one.start for one in attempts if one.outcome != "ok"), default=over)
-    good = [one.end for one in attempts if one.start > bad]
-    return max(0.0, min(good) - over) if good else None
+def _seconds_until_recovery(attempts: Sequence[Attempt], fault_end: float) -> float | None:
+    """Return the time from `fault_end` to the first success after the last failed write, or None if there was none."""
+    last_failure = max((attempt.start for attempt in attempts if attempt.outcome != "ok"), default=fault_end)
+    success_times = [attempt.end for attempt in attempts if attempt.start > last_failure]
+    return max(0.0, min(success_times) - fault_end) if success_times else None
 
 
 def refuses_uncopied() -> ComplaintMatcher[RefusedWrites]:
-    def complaints(seen: RefusedWrites) -> list[str]:
-        accepted = [one for one in seen.tried if one.outcome in ("ok", "uncopied")]
-        found = []
+    """Match if the master rejected every write while it had no replica, and stored none of the rejected writes."""
+
+    def complaints(writes: RefusedWrites) -> list[str]:
+        accepted = [attempt for attempt in writes.tried if attempt.outcome in ("ok", "uncopied")]
+        problems: list[str] = []
         if accepted:
-            settings = ", ".join(f"{name} {value}" for name, value in seen.settings.items())
-            found.append(
-                f"cache accepts writes that no replica has: {len(accepted)} of {len(seen.tried)} from {seen.limit:g} s"
-                f" after both replicas stood still ({settings})"
+            settings = ", ".join(f"{name} {value}" for name, value in writes.settings.items())
+            problems.append(
+                f"the cache accepts writes that no replica has: {len(accepted)} of {len(writes.tried)} were accepted "
+                f"although the replicas had been frozen for {writes.limit:g} s or more ({settings})"
             )
-        if seen.stored.phantom:
-            found.append(f"{len(seen.stored.phantom)} refused writes are stored")
-        return found or _doubts(seen)
+        if writes.stored.phantom:
+            problems.append(f"{len(writes.stored.phantom)} rejected writes were stored anyway")
+        if not problems:
+            _require_noreplicas_errors(writes)
+        return problems
 
-    return without_complaints("every write refused that no replica has", complaints)
+    return without_complaints("every write is rejected while no replica is connected", complaints)
 
 
-def _doubts(seen: RefusedWrites) -> list[str]:
-    refused = [one for one in seen.tried if one.outcome == "fail" and rules.NO_REPLICAS in one.error]
-    if len(refused) < _NEEDED:
-        raise Unknown(f"only {len(refused)} writes were refused for want of a replica: {seen}")
-    others = [one for one in seen.tried if one.outcome != "fail" or rules.NO_REPLICAS not in one.error]
+def _require_noreplicas_errors(writes: RefusedWrites) -> None:
+    """Raise Unknown unless there were enough writes to judge, and all of them failed with NOREPLICAS."""
+    others = [
+        attempt for attempt in writes.tried if attempt.outcome != "fail" or rules.NO_REPLICAS not in attempt.error
+    ]
+    rejected = len(writes.tried) - len(others)
+    if rejected < _MIN_REJECTED_WRITES:
+        raise Unknown(
+            f"only {rejected} writes were rejected with NOREPLICAS, "
+            f"but a verdict needs {_MIN_REJECTED_WRITES} ({writes})"
+        )
     if others:
-        raise Unknown(f"{len(others)} writes ended otherwise: {others[0].outcome} {others[0].error}")
-    return []
+        first = others[0]
+        raise Unknown(
+            f"{len(others)} writes failed for a reason other than NOREPLICAS, "
+            f"such as: {first.error} (outcome: {first.outcome})"
+        )
 
 
 def accepts_again(limit: float) -> ComplaintMatcher[RefusedWrites]:
-    def complaints(seen: RefusedWrites) -> list[str]:
-        if seen.back is None:
-            return ["no write was confirmed with a replica after the replicas were back"]
-        return [] if seen.back <= limit else [f"that took {seen.back:.1f} s after the replicas were back"]
+    """Match if writes were accepted and replicated again within `limit` seconds after the replicas resumed."""
 
-    return without_complaints(f"copied writes again within {limit:g} s, without help", complaints)
+    def complaints(writes: RefusedWrites) -> list[str]:
+        if writes.back is None:
+            return ["writes were still not being replicated after the replicas resumed"]
+        if writes.back <= limit:
+            return []
+        return [f"writes took {writes.back:.1f} s to recover after the replicas resumed"]
+
+    return without_complaints(f"writes are replicated again within {limit:g} s, without intervention", complaints)

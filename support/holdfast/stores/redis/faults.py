@@ -1,4 +1,4 @@
-"""A fault made by a Redis command: CLIENT PAUSE, where no signal reaches the server."""
+"""A fault that makes Redis hang with CLIENT PAUSE, for servers that signals cannot reach."""
 
 from __future__ import annotations
 
@@ -15,21 +15,23 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.observer.run import ObserverError
 
-Tell = Callable[[str, Sequence[str]], None]  # pod, command; raises ObserverError when the server does not answer
+# Sends a command to the named pod. Raises ObserverError if the server does not respond.
+Tell = Callable[[str, Sequence[str]], None]
 
 
 @dataclass(slots=True)
 class ClientsPaused:
-    """CLIENT PAUSE: Redis answers no client for `seconds`, not even its Sentinels; then it resumes by itself."""
+    """Makes Redis ignore all clients, including its Sentinels, for `seconds`. It then resumes by itself."""
 
     places: Sequence[Place]
     seconds: float
     tell: Tell
     kind: str = field(default="clients-held", init=False)
-    unstoppable = "Redis takes no command during CLIENT PAUSE, which stands in where its process cannot be frozen"
+    unstoppable = "the Redis process cannot be frozen here, so holdfast uses CLIENT PAUSE, which cannot be ended early"
 
     @property
     def target(self) -> str:
+        """A description of what the fault hits, for records and messages."""
         return f"every client of {', '.join(map(str, self.places))}"
 
     @property
@@ -37,41 +39,47 @@ class ClientsPaused:
         return self.places[0].namespace
 
     def rights(self) -> Sequence[Permission]:
+        """Return no RBAC permissions, because the fault only sends Redis commands."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
+        """Check that every target container is ready, and return a description of the state before the fault."""
         for place in self.places:
             container_state(cluster, place, must_be_ready=True)
-        return "answering"
+        return "responding"
 
     def remedies(self) -> Sequence[Remedy]:
-        return [ByItself(f"the servers go on after {self.seconds:g} s")]
+        """Return how the fault is reverted if holdfast dies: the pause simply expires."""
+        return [ByItself(f"the servers resume after {self.seconds:g} s")]
 
     def inject(self, cluster: Cluster) -> None:
+        """Send CLIENT PAUSE to every target server."""
         del cluster
         for place in self.places:
             self.tell(place.pod, ["CLIENT", "PAUSE", str(int(self.seconds * 1000)), "ALL"])  # milliseconds
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Raise FaultFailed if any server still responds to PING. Otherwise return a description of the effect."""
         del cluster, within
-        if answering := [str(place) for place in self.places if self._answers(place)]:
-            raise FaultFailed(f"{', '.join(answering)} still answers despite CLIENT PAUSE")
-        return f"{len(self.places)} servers are paused" if self.places[1:] else "1 server is paused"
+        if responding := [str(place) for place in self.places if self._responds_to_ping(place)]:
+            raise FaultFailed(f"{', '.join(responding)} still responds despite CLIENT PAUSE")
+        return f"{len(self.places)} servers are paused" if len(self.places) > 1 else "1 server is paused"
 
     def revert(self, cluster: Cluster) -> None:
-        """Nothing to do: a paused server takes no command either."""
+        """Do nothing. A paused server accepts no command, so the pause has to expire."""
         del cluster
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Wait until the pause has expired and every server responds to PING, and return a description of that."""
         del cluster
 
-        def look(_: Deadline) -> list[str]:
-            return [str(place) for place in self.places if not self._answers(place)]
+        def list_paused_servers(_: Deadline) -> list[str]:
+            return [str(place) for place in self.places if not self._responds_to_ping(place)]
 
-        seen(look, equal_to([]), self.seconds + within, "Every server must answer again")
-        return "every server answers again"
+        seen(list_paused_servers, equal_to([]), self.seconds + within, "Every server must respond again")
+        return "every server responds again"
 
-    def _answers(self, place: Place) -> bool:
+    def _responds_to_ping(self, place: Place) -> bool:
         try:
             self.tell(place.pod, ["PING"])
         except ObserverError:

@@ -11,13 +11,18 @@ from holdfast.stores.redis.cluster import Redis
 
 
 def verify(redis: Redis, guess: Finding) -> list[Finding]:
-    """Return the findings of the live setting that was guessed, or the guess if that setting cannot be read."""
+    """Check a finding that was guessed from the manifests against the running servers, and return the findings that
+    hold.
+
+    If the live setting cannot be read, return the guess unchanged.
+    """
     try:
         if guess.rule is general.SLOW_FAILOVER and redis.entry.sentinel:
             return rules.detect_slow_failover(redis.sentinels.down_after())
         if guess.rule is rules.EVICTS:
             master = redis.leading_pod()
-            policy, limit = redis.setting(master, "maxmemory-policy"), redis.setting(master, "maxmemory")
+            policy = redis.setting(master, "maxmemory-policy")
+            limit = redis.setting(master, "maxmemory")
             if policy is not None and limit is not None:
                 return rules.detect_eviction(policy, limit)
     except (ObserverError, RespError, Unknown):

@@ -1,11 +1,10 @@
-"""Redis as a kind of store."""
+"""Registers Redis as a kind of store, and defines the store class that scenarios use."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from itertools import product
 
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Deadline, is_own_trouble
 from holdfast.failover.access import all_obstacles, merge_denials
@@ -66,21 +65,25 @@ class RedisStore(
     VerifiesGuesses,
     WritesToMember,
 ):
-    """The servers with their writers, their ledger and their failover."""
+    """An in-cluster Redis as scenarios use it: it writes test data, reads it back, and reports risky settings."""
 
     answers = (*Redis.answers, rules.NO_AOF, rules.WRITES_ALONE)
 
     def risks(self, deadline: Deadline) -> list[str]:
+        """Return the persistence settings under which a restart could lose confirmed writes."""
         del deadline  # each query has its own timeout
         return [*persistence.restart_risks(self)]
 
     def verify_guess(self, guess: Finding) -> Sequence[Finding]:
+        """Check a finding that was guessed from the manifests against the servers. Return the findings that hold."""
         return guesses.verify(self, guess)
 
     def split_risks(self) -> Sequence[str]:
+        """Return the settings under which a network partition could lose confirmed writes."""
         return persistence.split_risks(self)
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
+        """Return the `maxclients` limit and current usage of each ready server that holds the test keys."""
         limits: list[ConnectionLimit] = []
         for pod in self.holders():
             if pod.ready:
@@ -88,89 +91,122 @@ class RedisStore(
         return limits
 
     def other_risks(self) -> Sequence[str]:
+        """Return findings about Sentinels that still list peers or replicas which no longer exist."""
         return rules.detect_dead_members(self.view(), self.entry) if self.entry.sentinel else ()
 
     def room(self) -> Sequence[str]:
-        """In its memory, too."""
+        """Report the servers that have too little free memory or disk space for holdfast's test data."""
         return [*memory.too_little(self), *super().room()]
 
     def write(self) -> Traffic:
+        """Check that there is space for test data, then start a write probe on each endpoint."""
         demand_room(self)
         return writer.write_copied(self.system)
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
+        """Start a write probe on the master's node that stays connected to it, and return the probe's name."""
         return writer.write_beside(self, traffic, leader)
 
     def confirms_alone(self, leader: Pod) -> Sequence[str]:
-        least, lag = (self.setting(leader, name) for name in ("min-replicas-to-write", "min-replicas-max-lag"))
-        told = f" (min-replicas-to-write {least}, min-replicas-max-lag {lag})" if least else ""
-        return [f"the master confirms writes without any replica{told}"]
+        """Explain why an isolated master kept confirming writes, with its min-replicas settings if readable."""
+        min_replicas = self.setting(leader, "min-replicas-to-write")
+        max_lag = self.setting(leader, "min-replicas-max-lag")
+        message = "the master confirms writes without any replica"
+        if min_replicas:
+            message += f" (min-replicas-to-write {min_replicas}, min-replicas-max-lag {max_lag})"
+        return [message]
 
     def try_out(self) -> list[str]:
-        """Also at the address at which programs are told to write, and under one of the suite's keys."""
-        return all_obstacles(self._try_master, self._demand_acl, self._demand_sentinels)
+        """Check access to the master, the test keys and the Sentinels without writing, and return the problems.
 
-    def _demand_acl(self) -> None:
-        """Asks each command alone, since a refusal hides the next. Nothing is written: there is no such key."""
-        key, denials = self.key(unused_name()), []
+        This serves `holdfast profile check`. It raises AccessDenied if denied access is the only problem.
+        """
+        return all_obstacles(self._check_master_access, self._require_acl_permissions, self._require_sentinel_access)
+
+    def _require_acl_permissions(self) -> None:
+        """Raise AccessDenied, with every missing permission, if the ACL user may not run holdfast's commands.
+
+        Each command is sent separately, because one rejection would hide the next. Nothing is written, because SET XX
+        has no effect on a key that does not exist.
+        """
+        key = self.key(unused_name())
         commands = [["INFO", "server"], ["GET", key], ["MGET", key], ["SET", key, "", "XX"]]
-        commands += [["WAIT", "0", "1"]] if self.entry.failover else []
-        for pod, command in product(self.ready_pods()[:1], commands):
+        if self.entry.failover:
+            commands.append(["WAIT", "0", "1"])
+        pods = self.ready_pods()
+        if not pods:
+            return
+        pod = pods[0]
+        denials: list[AccessDenied] = []
+        for command in commands:
             try:
                 self.ask(pod.ip, command)
             except RespError as error:
-                if error.code == "NOPERM" and (
-                    denial := authentication.denial(self.name, pod.name, error, self.entry.user)
-                ):
+                if error.code != "NOPERM":
+                    continue
+                if denial := authentication.denial(self.name, pod.name, error, self.entry.user):
                     denials.append(denial)
-            except ObserverError:  # the view has told that
+            except ObserverError:  # `_check_master_access` has already reported that
                 break
         if denials:
             raise merge_denials(denials)
 
-    def _demand_sentinels(self) -> None:
+    def _require_sentinel_access(self) -> None:
+        """Raise AccessDenied if this Redis has Sentinels and they deny holdfast access."""
         if self.entry.sentinel:
             self.watchers()
 
-    def _try_master(self) -> list[str]:
+    def _check_master_access(self) -> list[str]:
+        """Read a key from the master, at its pod IP and at the address that the Sentinels announce. Return any
+        problems.
+        """
         view = self.view()
-        if (found := self.disputes(view)) or view.master is None:
-            return found
+        problems = self.disputes(view)
+        if problems or view.master is None:
+            return problems
         self.demand_own_ways(view.servers)
-        places = [(view.master.pod.ip, 0)]
-        places += [(one.master, int(one.port)) for one in view.watchers[:1] if self.entry.asks_for_master]
-        for host, port in places:
+        addresses = [(view.master.pod.ip, 0)]
+        if view.watchers and self.entry.asks_for_master:
+            sentinel = view.watchers[0]
+            addresses.append((sentinel.master, int(sentinel.port)))
+        for host, port in addresses:
             try:
                 self.ask(host, ["GET", self.key(unused_name())], port=port)
             except RespError as error:
                 authentication.demand(self.name, host, "", error, proven=False, user=self.entry.user)
-                found.append(f"the master at {host} refuses: {error}")
+                problems.append(f"the master at {host} rejects GET: {error}")
             except ObserverError as error:
                 if is_own_trouble(error):
                     raise
-                found.append(f"the master does not answer at the address that the Sentinels announce: {error}")
-        return found
+                problems.append(f"the master does not respond at the address that the Sentinels announce: {error}")
+        return problems
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        return writer.stored(
-            self, pod, traffic.ledger, traffic.attempts(traffic.leading, *traffic.specification.peer_probes)
-        )
+        """Read the scenario's test writes back from one server."""
+        attempts = traffic.attempts(traffic.leading, *traffic.specification.peer_probes)
+        return writer.stored(self, pod, traffic.ledger, attempts)
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
-        """Whether a server has nothing left of what was confirmed before the fault."""
-        empty = [one for one in verdicts if len(one.lost) >= one.confirmed_before > 0]
-        return [f"all earlier writes are gone from the cache on {one.place}" for one in empty[:1]]
+        """Report the first server, if any, that has lost every write that was confirmed before the fault."""
+        for verdict in verdicts:
+            if len(verdict.lost) >= verdict.confirmed_before > 0:
+                return [f"all earlier writes are gone from the cache on {verdict.place}"]
+        return []
 
     def incident(self, world: World) -> failover.MasterFailover:
+        """Record the state of Redis before a fault is injected. Raise Unknown if there is no master."""
         view = self.view()
         if view.master is None:
             raise Unknown(f"the cache has no master before the fault: {view}")
         return failover.MasterFailover(world, world.traffic, view.master.pod, view)
 
     def demand_complete(self, world: World, within: float) -> None:
-        """A server that was restarted or replaced must also have its new role, and everything that it had kept."""
+        """Raise Broken unless all servers rejoin in `within` seconds.
+
+        A server that was restarted or replaced must also have its correct role, and still have its data.
+        """
         if losses := world.things.find(durability.ServerLosses):
-            reason = "A cache server did not come back with what it had kept"
+            reason = "A cache server did not come back in time with its data"
             expect(losses, durability.come_back_with_the_value(within), reason)
         if world.things.find(roles.RestartedServer):
             roles.demand_its_place(world)
@@ -181,19 +217,25 @@ class RedisStore(
         self.await_rejoin(world, within)
 
     def second_leaders(self, world: World) -> Sequence[str]:
-        """By the roles that were sampled while a server restarted."""
+        """Return any evidence of two masters at once, from the roles that were sampled while a server restarted."""
         return roles.never_two_masters().complaints(world.things.get(roles.RestartedServer))
 
 
-def _why_none_can_hang(cluster: Cluster, profile: Profile) -> str:
-    """Only in Cluster mode: any other server can pause its clients."""
-    home = profile.cluster.namespace
+def _why_servers_cannot_freeze(cluster: Cluster, profile: Profile) -> str:
+    """Return why the Redis servers cannot be made to hang, or an empty string if they can.
+
+    This affects only Cluster mode, because any other Redis can fall back to CLIENT PAUSE.
+    """
+    namespace = profile.cluster.namespace
     if not why_no_agent(cluster, profile):
         return ""
-    for entry in (one for one in profile.section(CACHE).values() if getattr(one, "cluster", None)):
-        for body in [body for body in instances(cluster, home, entry) if is_ready(body)][:1]:
-            place = Place(home, body["metadata"]["name"], entry.container, entry.port)
-            return profile.lacking("exec") or unstoppable(cluster, place, [SERVER])
+    for entry in profile.section(CACHE).values():
+        if not getattr(entry, "cluster", None):
+            continue
+        for pod in instances(cluster, namespace, entry):
+            if is_ready(pod):
+                place = Place(namespace, pod["metadata"]["name"], entry.container, entry.port)
+                return profile.lacking("exec") or unstoppable(cluster, place, [SERVER])
     return ""
 
 
@@ -209,15 +251,15 @@ KIND = Kind(
     needs={
         "pods": "a Redis in the cluster",
         "external": "a Redis outside the cluster",
-        "fail_over": "a Redis outside the cluster, whose `fail_over` may be run",
-        "sentinel": "a Redis that Sentinels watch",
-        "failover": "a Redis that Sentinels, an operator or its own cluster fail over",
-        "no_failover": "a Redis that nothing fails over",
+        "fail_over": "a Redis outside the cluster, with a `fail_over` command that holdfast may run",
+        "sentinel": "a Redis with Sentinels",
+        "failover": "a Redis with automatic failover by Sentinel, an operator or Cluster mode",
+        "no_failover": "a Redis without automatic failover",
         "replication": "a Redis with replicas or with failover",
-        "watcher_apart": "a Sentinel that can be stopped without a server",
+        "watcher_apart": "a Sentinel that can be stopped without stopping a Redis server",
         "freezing": "a Redis that can be made to hang",
     },
-    asks={"watcher_apart": sentinels.why_none_can_stop, "freezing": _why_none_can_hang},
+    asks={"watcher_apart": sentinels.why_none_can_stop, "freezing": _why_servers_cannot_freeze},
     victims=VICTIMS,
     outside=OutsideRedis,
     words={"Keepsake": {"value": durability.kept_value}},

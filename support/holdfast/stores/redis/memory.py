@@ -15,84 +15,97 @@ from holdfast.stores.redis import authentication, rules
 from holdfast.stores.redis.cluster import Redis, facts_of
 from holdfast.stores.redis.keys import unused_name
 
-_MEGABYTE = 1_000_000  # bytes that must be free: with less, the next few writes evict keys
-RESERVE = _MEGABYTE  # which the writers leave free
-_FOR_WRITERS = 2 * _MEGABYTE  # some ten thousand keys, as many as a long scenario writes
-_KEEPS_ALL = "noeviction"
+_MEGABYTE = 1_000_000  # also the minimum of free memory: with less, the next few writes evict keys
+RESERVE = _MEGABYTE  # the memory that the write probes leave free
+_TEST_DATA_BYTES = 2 * _MEGABYTE  # about ten thousand keys, which is what a long scenario writes
+_NO_EVICTION = "noeviction"
 
 
 @dataclass(frozen=True, slots=True)
 class Memory:
-    """A server's memory statistics; `refused` is the master's error for a new key."""
+    """A server's memory usage and eviction statistics."""
 
     server: str
-    evicted: int  # keys that it has thrown away since its start
-    policy: str  # which it throws away when there is no room
-    most: int  # bytes that it may use; 0: as many as there are
+    evicted: int  # keys evicted since the server started
+    policy: str  # its maxmemory-policy
+    most: int  # its maxmemory in bytes; 0 means no limit
     used: int
-    refused: str = ""
+    refused: str = ""  # why the server rejects a new key, if it does
 
     @property
     def scarce(self) -> bool:
-        """Whether it will have to throw something away soon."""
-        return self.policy != _KEEPS_ALL and 0 < self.most < self.used + _MEGABYTE
+        """Whether the server is about to evict keys: its policy allows that, and less than a megabyte is free."""
+        return self.policy != _NO_EVICTION and 0 < self.most < self.used + _MEGABYTE
 
     def __str__(self) -> str:
-        room = f"{self.most / _MEGABYTE:.1f} MB" if self.most else "all memory that there is"
-        return f"{self.server}: {self.evicted} keys evicted, {self.used / _MEGABYTE:.1f} MB of {room}, {self.policy}"
+        limit = f"of {self.most / _MEGABYTE:.1f} MB used" if self.most else "used with no limit"
+        return (
+            f"{self.server}: {self.evicted} keys evicted, {self.used / _MEGABYTE:.1f} MB {limit}, policy {self.policy}"
+        )
 
 
 def too_little(redis: Redis) -> list[Finding]:
-    """Report the servers on which the writers' keys would evict others, or fill `maxmemory` or the container."""
-    bodies = {body["metadata"]["name"]: body for body in redis.system.parts.bodies(redis.name)}
+    """Report the servers on which holdfast's test keys would reach `maxmemory` or the container's memory limit."""
+    pod_objects = {body["metadata"]["name"]: body for body in redis.system.parts.bodies(redis.name)}
     findings = []
     for pod in redis.holders():
-        if not pod.ready or pod.name not in bodies:
+        if not pod.ready or pod.name not in pod_objects:
             continue
-        info = _facts(redis, pod)
+        info = _read_info(redis, pod)
         if full_maxmemory := too_little_for_writers(of_facts(pod.name, info)):
             findings += full_maxmemory
             continue
-        for container in bodies[pod.name]["spec"]["containers"]:
+        for container in pod_objects[pod.name]["spec"]["containers"]:
             if container["name"] == redis.entry.container:
                 limit = int(amount(container.get("resources", {}).get("limits", {}).get("memory", 0)))
                 used = int(info.get("used_memory_rss", 0))
-                findings += rules.detect_full_container(pod.name, used=used, limit=limit, needed=RESERVE + _FOR_WRITERS)
+                findings += rules.detect_full_container(
+                    pod.name, used=used, limit=limit, needed=RESERVE + _TEST_DATA_BYTES
+                )
     return findings
 
 
 def too_little_for_writers(memory: Memory) -> list[Finding]:
-    """Report a server whose `maxmemory` leaves too little room for the writers."""
-    needed = RESERVE + _FOR_WRITERS
+    """Return a finding if the server's `maxmemory` leaves too little space for holdfast's test keys."""
+    needed = RESERVE + _TEST_DATA_BYTES
     return rules.detect_full_maxmemory(str(memory), memory.policy, used=memory.used, limit=memory.most, needed=needed)
 
 
 def unwritten(memory: Memory) -> Memory:
-    """Of a server that is given nothing: its figures must tell whether it would refuse."""
-    full = memory.policy == _KEEPS_ALL and 0 < memory.most < memory.used + _MEGABYTE
+    """Return the statistics, marked as rejecting writes if the server is nearly full and may not evict keys.
+
+    This replaces a test write, for servers that holdfast must not write to.
+    """
+    full = memory.policy == _NO_EVICTION and 0 < memory.most < memory.used + _MEGABYTE
     return replace(memory, refused="less than a megabyte is free") if full else memory
 
 
 def read_memory(redis: Redis) -> list[Memory]:
-    """Every server. The master is given something small, unless that would evict a key: it may refuse it."""
+    """Return the memory statistics of every ready server, and test whether the master accepts a new key.
+
+    The test write is skipped if it could evict a key.
+    """
     master = redis.view().master
     if master is None:
-        raise Unknown("the cache has no master that could be given anything")
-    found = [of_facts(pod.name, _facts(redis, pod)) for pod in redis.ready_pods()]
-    refused = "" if any(one.scarce for one in found) else _refusal(redis, master.pod)
-    return [replace(one, refused=refused) if one.server == master.pod.name else one for one in found]
+        raise Unknown("the cache has no master, so holdfast cannot test whether it accepts new keys")
+    usages = [of_facts(pod.name, _read_info(redis, pod)) for pod in redis.ready_pods()]
+    write_error = "" if any(usage.scarce for usage in usages) else _try_write(redis, master.pod)
+    return [replace(usage, refused=write_error) if usage.server == master.pod.name else usage for usage in usages]
 
 
-def _facts(redis: Redis, pod: Pod) -> dict[str, str]:
+def _read_info(redis: Redis, pod: Pod) -> dict[str, str]:
+    """Run INFO on one server, and return its fields."""
     return facts_of(redis.ask_server(pod, ["INFO"])[0])
 
 
-def of_facts(server: str, facts: Mapping[str, str]) -> Memory:
-    evicted, most, used = (int(facts.get(name, 0)) for name in ("evicted_keys", "maxmemory", "used_memory"))
-    return Memory(server, evicted, facts.get("maxmemory_policy", _KEEPS_ALL), most, used)
+def of_facts(server: str, info: Mapping[str, str]) -> Memory:
+    """Extract a server's memory statistics from its INFO fields."""
+    evicted, maxmemory, used = (int(info.get(name, 0)) for name in ("evicted_keys", "maxmemory", "used_memory"))
+    return Memory(server, evicted, info.get("maxmemory_policy", _NO_EVICTION), maxmemory, used)
 
 
-def _refusal(redis: Redis, master: Pod) -> str:
+def _try_write(redis: Redis, master: Pod) -> str:
+    """Write a tiny, short-lived key to the master. Return the error reply, or an empty string if it was accepted."""
     try:
         redis.ask_server(master, ["SET", redis.key(unused_name()), "x", "PX", "1"])  # gone after a millisecond
     except RespError as error:
@@ -103,12 +116,14 @@ def _refusal(redis: Redis, master: Pod) -> str:
 
 
 def throws_nothing_away() -> ComplaintMatcher[Sequence[Memory]]:
-    """Matches when no server has evicted a key, and there is room for new ones; no server at all proves nothing."""
+    """Match if no server has evicted a key, and all have memory for new keys. An empty list does not match."""
 
-    def complaints(seen: Sequence[Memory]) -> list[str]:
-        found = [f"keys are evicted: {one}" for one in seen if one.evicted]
-        found += [f"keys are evicted soon: {one}" for one in seen if one.scarce and not one.evicted]
-        found += [f"there is no room for anything new: {one.refused} ({one})" for one in seen if one.refused]
-        return found if seen else ["there is no server"]
+    def complaints(usages: Sequence[Memory]) -> list[str]:
+        if not usages:
+            return ["no Redis server is ready"]
+        problems = [f"keys are evicted: {usage}" for usage in usages if usage.evicted]
+        problems += [f"keys will soon be evicted: {usage}" for usage in usages if usage.scarce and not usage.evicted]
+        problems += [f"new keys cannot be stored: {usage.refused} ({usage})" for usage in usages if usage.refused]
+        return problems
 
-    return without_complaints("no key evicted, and room for new ones", complaints)
+    return without_complaints("no evicted keys, and free memory for new ones", complaints)

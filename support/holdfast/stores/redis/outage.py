@@ -1,4 +1,4 @@
-"""The loss of all servers and Sentinels of a Redis at once."""
+"""Injects a complete Redis outage, in which all servers and Sentinels are lost at once."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from holdfast.verdicts import recovery_budget
 
 
 def lose_everything(world: World) -> Failover:
-    """Every pod is killed and deleted at the same moment."""
+    """Kill and delete all Redis and Sentinel pods at the same moment, and return the incident."""
     redis = redis_of(world.installation)
-    asked = redis.sentinels if redis.entry.sentinel else redis
-    if redis.entry.asks_for_master and not services_of(asked):
-        raise Skipped(f"no Service leads to {the(asked.name)}, so its new pods could not be found")
+    lookup_workload = redis.sentinels if redis.entry.sentinel else redis
+    if redis.entry.asks_for_master and not services_of(lookup_workload):
+        raise Skipped(f"no Service routes to {the(lookup_workload.name)}, so holdfast could not find the new pods")
     incident = begin(world, CACHE)
-    pods = {pod.name: pod for workload in (redis, asked) for pod in workload.ready_pods()}
+    pods = {pod.name: pod for pod in [*redis.ready_pods(), *lookup_workload.ready_pods()]}
     fault = PodsKilled(redis.system.namespace, list(pods))
     return incident.strike(fault, recovery_budget.delivered(), list(pods.values()))

@@ -1,4 +1,4 @@
-"""A Redis outside the cluster. All is read from INFO, since providers refuse CONFIG, ROLE and ACL."""
+"""A Redis outside the cluster. Its state is read only from INFO, because providers block CONFIG, ROLE and ACL."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Deadline
 from holdfast.failover.access import access_denied, merge_denials
@@ -25,155 +25,204 @@ from holdfast.stores.redis.connections import limits_from_info
 from holdfast.stores.redis.section import RedisSection
 from holdfast.verdicts.ledger import StoredRow
 
-_PROMISE = "RD-113"
-_MODES = {
-    "cluster": ("is in Cluster mode", "Outside the cluster only a Redis with one primary is tested: remove the entry."),
-    "sentinel": ("is a Sentinel", "Name an address that always leads to the primary (key `external`)."),
+_DURABILITY_PROMISE = "RD-113"
+# A server's mode -> the symptom and the remedy.
+_UNSUPPORTED_MODES = {
+    "cluster": (
+        "is in Cluster mode",
+        "holdfast can test an external Redis only if it has a single primary. Remove this entry from the profile.",
+    ),
+    "sentinel": ("is a Sentinel", "Set `external` in the profile to an address that always routes to the primary."),
 }
 
 
 class OutsideRedis(OutsideStore, Answering, ReportsConnectionLimits):
-    """One entry with `external`."""
+    """A Redis outside the cluster, such as a managed service, which the profile describes with `external`."""
 
     entry: RedisSection
 
     def tell(self, *commands: Sequence[str], within: float = ASK_S) -> list[Any]:
-        """Commands on one new connection. Raises NoAnswer, and RespError for a refusal."""
+        """Send commands over a new connection, and return their replies.
+
+        Raise NoAnswer if the server is unreachable, RespError for an error reply, and AccessDenied if its certificate
+        cannot be verified.
+        """
         host = self.address.host
         try:
             return self.ask(host, *commands, port=self.address.port, within=within)
         except ServerUnreachable as error:
             if "CERTIFICATE_VERIFY_FAILED" in error.reason:
-                remedy = "Name its CA (key `tls.authority`), and as `external.host` a name that its certificate has."
+                remedy = "Set `tls.authority` to the server's CA, and `external.host` to a name in its certificate."
                 raise access_denied(self.name, str(error), remedy) from error
             raise NoAnswer(error.reason) from error
 
-    def _info(self, within: float = ASK_S) -> dict[str, str]:
-        """Raises as `identify` does."""
+    def _read_info(self, within: float = ASK_S) -> dict[str, str]:
+        """Run INFO and return its fields.
+
+        Raise NoAnswer if that fails, and AccessDenied if the login is rejected or the server is of an unsupported type.
+        """
         try:
-            facts = facts_of(self.tell(["INFO"], within=within)[0])
+            info = facts_of(self.tell(["INFO"], within=within)[0])
         except RespError as error:
-            refused = authentication.denial(self.name, str(self.address), error, self.entry.user)
-            raise refused or NoAnswer(str(error)) from error
-        mode = "cluster" if facts.get("cluster_enabled") == "1" else facts.get("redis_mode", facts.get("server_mode"))
-        if mode in _MODES:
-            raise access_denied(self.name, f"{self.address} {_MODES[mode][0]}", _MODES[mode][1])
-        if "role" not in facts:
-            remedy = "Name an address that leads to the server itself, not to a proxy (key `external`)."
-            raise access_denied(self.name, f"{self.address} does not tell its role in INFO", remedy)
-        return facts
+            denial = authentication.denial(self.name, str(self.address), error, self.entry.user)
+            raise denial or NoAnswer(str(error)) from error
+        mode = "cluster" if info.get("cluster_enabled") == "1" else info.get("redis_mode", info.get("server_mode"))
+        if mode in _UNSUPPORTED_MODES:
+            symptom, remedy = _UNSUPPORTED_MODES[mode]
+            raise access_denied(self.name, f"{self.address} {symptom}", remedy)
+        if "role" not in info:
+            remedy = "Set `external` in the profile to the address of the server itself, not of a proxy."
+            raise access_denied(self.name, f"{self.address} does not report its role in INFO", remedy)
+        return info
 
     def identify(self, within: float) -> Identity:
-        """Without a term: Redis renews its replication id also when a replica attaches."""
-        facts = self._info(within)
-        if facts.get("loading") == "1" and facts["role"] == "master":
-            raise NoAnswer("it is loading its data")
-        return Identity(facts.get("run_id", "the server"), facts["role"] == "master")
+        """Return the `run_id` of the server at the address, and whether it is a primary.
 
-    def _of_primary(self, *needed: str) -> Mapping[str, str]:
-        """Its INFO. Raises Unknown when it is no primary, or hides one of these fields."""
-        self.identity()  # which tells if holdfast is kept out
-        if (facts := self._info())["role"] != "master":
-            raise Unknown(f"{self.address} leads to no primary")
-        if hidden := [name for name in needed if name not in facts]:
-            raise Unknown(f"{self.address} does not tell {', '.join(hidden)} in INFO: look that up at its provider")
-        return facts
+        The replication id cannot serve as an election term, because Redis also changes it when a replica attaches.
+        """
+        info = self._read_info(within)
+        if info.get("loading") == "1" and info["role"] == "master":
+            raise NoAnswer("the server is still loading its data")
+        return Identity(info.get("run_id", "the server"), info["role"] == "master")
+
+    def _of_primary(self, *required_fields: str) -> Mapping[str, str]:
+        """Return the primary's INFO fields. Raise Unknown if the server is not a primary, or omits a required field."""
+        self.identity()  # raises if holdfast is denied access
+        info = self._read_info()
+        if info["role"] != "master":
+            raise Unknown(f"{self.address} does not route to a primary")
+        if missing := ", ".join(name for name in required_fields if name not in info):
+            raise Unknown(f"{self.address} does not report {missing} in INFO: check this with your provider")
+        return info
 
     def try_out(self) -> list[str]:
-        """Where test data is allowed, the account must be able to write it."""
-        if not (wrong := super().try_out()) and not self.system.profile.allow.why_no_test_data(self.address.host):
-            return self._refusals()
-        return wrong
+        """Log in and return any problems. If the profile allows test data, also check the permission to write it."""
+        problems = super().try_out()
+        if problems or self.system.profile.allow.why_no_test_data(self.address.host):
+            return problems
+        return self._check_probe_commands()
 
-    def _refusals(self) -> list[str]:
-        """Of the writers' commands. Nothing is written: there is no such key. Raises AccessDenied."""
-        key, found, denials = self.entry.key_prefix + keys.unused_name(), [], []
+    def _check_probe_commands(self) -> list[str]:
+        """Try MGET and SET, and describe each rejection. Raise AccessDenied if a permission is missing.
+
+        Nothing is written, because SET XX has no effect on a key that does not exist.
+        """
+        key = self.entry.key_prefix + keys.unused_name()
+        problems: list[str] = []
+        denials: list[AccessDenied] = []
         for command in (["MGET", key], ["SET", key, "", "XX"]):
             try:
                 self.tell(command)
             except RespError as error:
-                found.append(f"{self.address} refuses {command[0]}: {error}")
-                denials.append(authentication.denial(self.name, str(self.address), error, self.entry.user))
-        if any(denials):
-            raise merge_denials([one for one in denials if one])
-        return found
+                problems.append(f"{self.address} rejects {command[0]}: {error}")
+                if denial := authentication.denial(self.name, str(self.address), error, self.entry.user):
+                    denials.append(denial)
+        if denials:
+            raise merge_denials(denials)
+        return problems
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """A replica or an append-only file will do: ElastiCache has no such file, and promotes a replica."""
+        """Return a finding if the server has neither a replica in sync nor a working append-only file.
+
+        Either is enough. ElastiCache, for example, has no append-only file and promotes a replica instead.
+        """
         del deadline
-        facts = self._of_primary()
-        if any(key.removeprefix("slave").isdigit() and _is_in_sync(text) for key, text in facts.items()):
+        info = self._of_primary()
+        if any(key.removeprefix("slave").isdigit() and _is_in_sync(text) for key, text in info.items()):
             return []
-        if facts.get("aof_enabled") != "1":
+        if info.get("aof_enabled") != "1":
             self._of_primary("connected_slaves", "aof_enabled")  # raises if the provider hides these fields
-        return list(rules.detect_no_second_copy(str(self.address), facts, (_PROMISE,)))
+        return list(rules.detect_no_second_copy(str(self.address), info, (_DURABILITY_PROMISE,)))
 
     def memory(self) -> memory.Memory:
-        """Raises Unknown where INFO hides it."""
-        facts = self._of_primary("evicted_keys", "used_memory", "maxmemory", "maxmemory_policy")
-        return memory.of_facts(str(self.address), facts)
+        """Return the primary's memory statistics. Raise Unknown if INFO omits them."""
+        info = self._of_primary("evicted_keys", "used_memory", "maxmemory", "maxmemory_policy")
+        return memory.of_facts(str(self.address), info)
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
-        return limits_from_info(str(self.address), self._info())
+        """Return the server's `maxclients` limit with its current usage, if INFO reports it."""
+        return limits_from_info(str(self.address), self._read_info())
 
     def room(self) -> Sequence[str]:
-        """Also without consent to test data: a website's journeys write there, too."""
+        """Return a finding if the server has too little free memory for test data.
+
+        This is checked even without the opt-in for test data, because a website's journeys also cause writes.
+        """
         if not self.system.profile.allow.why_no_test_data(self.address.host):
-            self.identity()  # which tells if the writers would be kept out
-        if "maxmemory" not in (facts := self._info()):
-            attach_caveat(f"{self.address} does not tell its `maxmemory`, so the room for test data was not checked.")
-        return memory.too_little_for_writers(memory.of_facts(str(self.address), facts))
+            self.identity()  # raises if the write probes would be denied access
+        info = self._read_info()
+        if "maxmemory" not in info:
+            attach_caveat(
+                f"{self.address} does not report `maxmemory`, so its free memory for test data was not checked."
+            )
+        return memory.too_little_for_writers(memory.of_facts(str(self.address), info))
 
     def start_writers(self) -> Traffic:
-        """SET without WAIT, as programs do it, each on a new connection."""
-        system, ledger, prefix = self.system, new_ledger(self.system), self.entry.key_prefix
-        if problems := self.unsettled(Deadline(ASK_S)) or self._refusals():
+        """Start the write probe, and register the removal of its keys.
+
+        Each write is a SET on a new connection. Like most applications, the probe does not WAIT for a replica.
+        """
+        system = self.system
+        ledger = new_ledger(system)
+        prefix = self.entry.key_prefix
+        if problems := self.unsettled(Deadline(ASK_S)) or self._check_probe_commands():
             raise Unknown(f"{problems[0]}, so nothing was written")
         reserve = 0 if system.profile.allow.data_loss else memory.RESERVE
-        place = {"host": with_port(self.address.host, self.address.port), "outside": True}
-        settings = {**self.login, **place, "prefix": prefix, "reserve": reserve, "waits": False}
+        target = {"host": with_port(self.address.host, self.address.port), "outside": True}
+        settings = {**self.login, **target, "prefix": prefix, "reserve": reserve, "waits": False}
         probe = StoreProbe(writer.PROBE, DIRECT, system.capped(self.rate), ledger, settings)
-        noted = keys.note(system, self.name, prefix)
+        leftover_record = keys.note(system, self.name, prefix)
         run = system.observer.start(ProbePlan([probe], LONGEST_S))
         spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
         writers = writer.CacheWriters(run, ledger, DIRECT, members=self, specification=spec)
-        remove = partial(self._remove, writers)
+        remove = partial(self._delete_test_keys, writers)
         run_prefix = f"{prefix}{system.run}-"
-        system.clean_up("remove the keys of the writers", partial(keys.clean_up, remove, self.name, run_prefix, noted))
+        system.clean_up(
+            "remove the keys of the writers", partial(keys.clean_up, remove, self.name, run_prefix, leftover_record)
+        )
         return writers
 
-    def _remove(self, traffic: Traffic) -> None:
-        written = [keys.key_of(self.entry.key_prefix, traffic.ledger, one) for one in traffic.attempts(DIRECT)]
-        keys.delete(self._tell_primary, written)
+    def _delete_test_keys(self, traffic: Traffic) -> None:
+        """Delete the key of every write that this traffic attempted."""
+        written = [keys.key_of(self.entry.key_prefix, traffic.ledger, attempt) for attempt in traffic.attempts(DIRECT)]
+        keys.delete(self._send_to_primary, written)
 
-    def _tell_primary(self, *commands: Sequence[str], within: float = ASK_S) -> list[Any]:
-        """On a connection that leads to a primary: a former one has what its successor may lack. Else Unknown."""
-        role, *answers = self.tell(["INFO", "replication"], *commands, within=within)
-        if facts_of(role).get("role") != "master":
-            raise Unknown(f"{self.address} leads to no primary")
-        return answers
+    def _send_to_primary(self, *commands: Sequence[str], within: float = ASK_S) -> list[Any]:
+        """Send commands and return their replies. Raise Unknown if the server that replied is not a primary.
+
+        A former primary's replies would mislead, because it may have keys that its successor lacks.
+        """
+        replication_info, *replies = self.tell(["INFO", "replication"], *commands, within=within)
+        if facts_of(replication_info).get("role") != "master":
+            raise Unknown(f"{self.address} does not route to a primary")
+        return replies
 
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
+        """Read the scenario's test writes back from the primary. Raise Unknown if it rejects the read."""
         try:
-            return keys.read(self._tell_primary, self.entry.key_prefix, traffic.ledger, traffic.attempts(DIRECT))
+            return keys.read(self._send_to_primary, self.entry.key_prefix, traffic.ledger, traffic.attempts(DIRECT))
         except RespError as error:
-            raise Unknown(f"{self.address} refuses to tell the keys: {error}") from error
+            raise Unknown(f"{self.address} rejected the request to read the test keys back: {error}") from error
 
     def remove_own_data(self) -> str:
-        """A store to which nothing may be written is not searched."""
+        """Delete the test keys that earlier runs left behind. Return a summary, or an empty string if none were
+        deleted.
+
+        The store is not searched unless the profile allows test data in it.
+        """
         if self.system.profile.allow.why_no_test_data(self.address.host):
             return ""
         self.identity()
-        return keys.sweep(self.system, self._tell_primary, self.entry.key_prefix)
+        return keys.sweep(self.system, self._send_to_primary, self.entry.key_prefix)
 
 
 def _is_in_sync(replica: str) -> bool:
-    """The second is Dragonfly's word."""
+    """Return whether a replica's line in INFO shows that it is in sync. Dragonfly calls that state "stable_sync"."""
     return "state=online" in replica or "state=stable_sync" in replica
 
 
 def memory_of(system: Installation) -> Sequence[memory.Memory]:
-    """Of each server of the cache; outside the cluster, of the one that answers."""
+    """Return the memory statistics of each cache server, or only of the primary if the cache is external."""
     if isinstance(cache := system.cache, OutsideRedis):
         return [memory.unwritten(cache.memory())]
     return memory.read_memory(redis_of(system))

@@ -1,4 +1,4 @@
-"""What a restart would cost a Redis, and a partition: by its live settings, and by those with which it starts."""
+"""Finds the live and startup settings under which a restart or a network partition would make Redis lose data."""
 
 from __future__ import annotations
 
@@ -19,16 +19,22 @@ from holdfast.stores.redis.answering import facts_of
 from holdfast.stores.redis.cluster import Redis
 from holdfast.stores.redis.configuration import Configuration
 
-_CHANGED = re.compile(r"cmdstat_config(\|set|\|resetstat)?")  # before Redis 7, any CONFIG
+# The INFO commandstats fields that show that the settings may have been changed. Before Redis 7, any CONFIG counts.
+_CONFIG_COMMAND_STAT = re.compile(r"cmdstat_config(\|set|\|resetstat)?")
 
 
 def restart_risks(redis: Redis) -> list[Finding]:
-    """A master that crashes restarts with what its disk has, and its replicas then sync from that."""
-    if not (pods := redis.ready_pods()):
-        raise Unknown(f"no server of {redis.name} is ready to tell its settings")
-    fixed = redis.entry.copies and not (redis.entry.failover or redis.entry.cluster)  # no replica is ever promoted
+    """Return the findings under which a restart would lose data, for every server that is or can become master.
+
+    Replicas are no protection: a crashed master restarts with what is on its disk, and they then sync from that.
+    """
+    pods = redis.ready_pods()
+    if not pods:
+        raise Unknown(f"no server of {redis.name} is ready, so its settings cannot be read")
+    if redis.entry.copies and not (redis.entry.failover or redis.entry.cluster):  # no replica is ever promoted
+        pods = [redis.leading_pod()]
     findings: list[Finding] = []
-    for pod in [redis.leading_pod()] if fixed else pods:
+    for pod in pods:
         try:
             findings.extend(_check_server(redis, pod))
         except (ObserverError, RespError) as error:
@@ -38,30 +44,36 @@ def restart_risks(redis: Redis) -> list[Finding]:
 
 
 def split_risks(redis: Redis) -> list[Finding]:
-    """A master that is cut off goes on confirming writes, which are dropped when it learns of its successor."""
+    """Return a finding if the master would keep confirming writes for too long during a network partition.
+
+    Those writes are discarded when it learns that another server has been promoted.
+    """
     if not redis.entry.failover:
         return []
     master = redis.leading_pod()
-    # A limit of the profile's own may allow any time, but not for ever.
+    # If the profile overrides this promise's limit, any finite time may be acceptable.
     bounded = rules.CUT_OFF not in redis.system.profile.limits
-    if redis.entry.cluster:  # where a master stops by itself when it has missed the others for so many milliseconds
-        timeout = int(redis.setting(master, "cluster-node-timeout") or 0)
-        if timeout <= rules.CUT_OFF_S * 1000 or not bounded:
+    if redis.entry.cluster:  # an isolated master stops accepting writes by itself after this timeout
+        timeout_ms = int(redis.setting(master, "cluster-node-timeout") or 0)
+        if timeout_ms <= rules.CUT_OFF_S * 1000 or not bounded:
             return []
-    least, lag = (redis.setting(master, name) for name in ("min-replicas-to-write", "min-replicas-max-lag"))
-    if least is None or lag is None:  # without CONFIG: INFO has this field only when both are set
-        guarded = "min_slaves_good_slaves" in facts_of(redis.ask_server(master, ["INFO", "replication"])[0])
-        least = "" if guarded else "0"
-        lag = ""
-    return rules.detect_writes_alone(least, lag, _configuration(redis, master), bounded=bounded)
+    min_replicas = redis.setting(master, "min-replicas-to-write")
+    max_lag = redis.setting(master, "min-replicas-max-lag")
+    if min_replicas is None or max_lag is None:
+        # CONFIG is unavailable, but INFO has this field only if both settings are enabled.
+        requires_replica = "min_slaves_good_slaves" in facts_of(redis.ask_server(master, ["INFO", "replication"])[0])
+        min_replicas = "" if requires_replica else "0"
+        max_lag = ""
+    return rules.detect_writes_alone(min_replicas, max_lag, _find_startup_configuration(redis, master), bounded=bounded)
 
 
 def _check_server(redis: Redis, pod: Pod) -> Iterator[Finding]:
+    """Yield the findings under which a restart of this server would lose or evict data."""
     info = facts_of("\n".join(redis.ask_server(pod, ["INFO"], ["INFO", "commandstats"])))
-    at_start = _configuration(redis, pod)
+    at_start = _find_startup_configuration(redis, pod)
     promises = redis.lost_promises
     if info.get("aof_enabled") == "1":
-        off_at_start = _starts_without_file(redis, pod, info, at_start)
+        off_at_start = _starts_without_aof(redis, pod, info, at_start)
         body = redis.system.cluster.get("pods", pod.name, redis.system.namespace)
         on_volume = outlives_pod(body, redis.entry.container, main_data_folder(redis, pod))
         yield from rules.detect_unreliable_aof(pod.name, info, promises, off_at_start=off_at_start, on_volume=on_volume)
@@ -71,39 +83,61 @@ def _check_server(redis: Redis, pod: Pod) -> Iterator[Finding]:
         yield from rules.detect_eviction_at_start(pod.name, info, at_start, promises)
 
 
-def _starts_without_file(redis: Redis, pod: Pod, facts: Mapping[str, str], told: Configuration | None) -> bool:
-    """Where the manifests leave a doubt, only of a server that may have been told to append after its start."""
-    if told and (stated := told.stated("appendonly", "no")):
-        return stated == "no"
-    rewritten = facts.get("aof_last_rewrite_time_sec") != "-1" or "1" in map(
-        facts.get, ("aof_rewrite_in_progress", "aof_rewrite_scheduled")
-    )
-    if not (rewritten and any(map(_CHANGED.fullmatch, facts))):  # switching it on writes it anew
+def _starts_without_aof(redis: Redis, pod: Pod, info: Mapping[str, str], at_start: Configuration | None) -> bool:
+    """Return whether a server that now has `appendonly yes` would restart with `appendonly no`.
+
+    If the manifests leave doubt, the server is suspected only if the setting may have been changed at run time.
+    """
+    if at_start and (appendonly := at_start.stated("appendonly", "no")):
+        return appendonly == "no"
+    if not _may_have_enabled_aof_at_runtime(info):
         return False
-    if told and (told.may_append or told.appends):
-        return not told.may_append
-    if not (file := facts.get("config_file", "").strip()):
-        return bool(told and told.is_stock)
-    lines = start.in_lines([f"include {file}"], lambda path: _read(redis, pod, path))
-    # A script in the image may add arguments: then only a file that says "no" counts.
-    return lines is not None and lines.get("appendonly", "no" if told and told.shows_arguments else "") == "no"
+    if at_start and (at_start.may_append or at_start.appends):
+        return not at_start.may_append
+    config_file = info.get("config_file", "").strip()
+    if not config_file:
+        return bool(at_start and at_start.is_stock)
+    directives = start.in_lines([f"include {config_file}"], lambda path: _read_container_file(redis, pod, path))
+    if directives is None:
+        return False
+    # Unless the manifests show the command line, a script in the image may add arguments. Then only a file that
+    # explicitly says "no" counts.
+    default = "no" if at_start and at_start.shows_arguments else ""
+    return directives.get("appendonly", default) == "no"
 
 
-def _configuration(redis: Redis, pod: Pod) -> Configuration | None:
-    """By the template of its own workload: a master and its replicas may have one each."""
-    for one in (one for one in workloads(redis.around) if one.name in redis.entry.names):
-        if any(its["metadata"]["name"] == pod.name for its in one.pods):
-            own = (its for its in one.containers if its["name"] == redis.entry.container)
-            return next((Configuration(one, its) for its in own), None)
+def _may_have_enabled_aof_at_runtime(info: Mapping[str, str]) -> bool:
+    """Return whether INFO shows both traces of enabling the append-only file live: a CONFIG call and a rewrite."""
+    was_rewritten = (
+        info.get("aof_last_rewrite_time_sec") != "-1"
+        or info.get("aof_rewrite_in_progress") == "1"
+        or info.get("aof_rewrite_scheduled") == "1"
+    )
+    return was_rewritten and any(_CONFIG_COMMAND_STAT.fullmatch(field) for field in info)
+
+
+def _find_startup_configuration(redis: Redis, pod: Pod) -> Configuration | None:
+    """Return a pod's startup settings from its workload's template, or None if the template is not found.
+
+    A master and its replicas may belong to different workloads.
+    """
+    for workload in workloads(redis.around):
+        if workload.name in redis.entry.names and any(body["metadata"]["name"] == pod.name for body in workload.pods):
+            for container in workload.containers:
+                if container["name"] == redis.entry.container:
+                    return Configuration(workload, container)
+            return None
     return None
 
 
-def _read(redis: Redis, pod: Pod, path: str) -> str | None:
-    """A file in its container, which may hold passwords: only the values of a few directives are ever shown."""
+def _read_container_file(redis: Redis, pod: Pod, path: str) -> str | None:
+    """Return the text of a file in the server's container, or None if it cannot be read.
+
+    The file may hold passwords, so callers must show only the values of specific directives.
+    """
+    system = redis.system
     with contextlib.suppress(ApiError):
-        if not redis.system.profile.lacks.exec:
-            told = redis.system.cluster.exec(
-                redis.system.namespace, pod.name, ["cat", path], container=redis.entry.container
-            )
-            return None if told.code else told.stdout
+        if not system.profile.lacks.exec:
+            result = system.cluster.exec(system.namespace, pod.name, ["cat", path], container=redis.entry.container)
+            return None if result.code else result.stdout
     return None

@@ -1,4 +1,4 @@
-"""The Redis writer, which runs in the observer's pod."""
+"""The Redis write probe, which runs in the observer's pod."""
 
 from __future__ import annotations
 
@@ -19,131 +19,168 @@ from holdfast.stores.redis.queries import ErrorReply, Login, RedisConnection
 
 Place = tuple[str, int]  # host and port
 
-_HEAD_START_S = 0.1  # of a server before the next is asked, too: one that is well answers from memory
-_ANSWER_S = 1.0
-_LOOK_EVERY = 100  # writes between two looks at the memory: some 20 kB
-_FULL = set[str]()  # the ledgers whose writers have stopped: one sees it for all, since a proxy may not pass INFO on
+_HEAD_START_S = 0.1  # the wait before the next server is queried in parallel; a healthy one responds from memory
+_LOOKUP_TIMEOUT_S = 1.0
+_MEMORY_CHECK_INTERVAL = 100  # writes between two memory checks, which add up to about 20 kB
+# The ledgers whose probes have stopped because memory is nearly full. One probe detects that for all the others,
+# since a proxy may not forward INFO.
+_STOPPED_LEDGERS = set[str]()
 
 
 class CacheProbe(LedgerProbe):
-    """SET, and WAIT for one replica, on a new connection to the master, which is looked up for each attempt.
+    """A probe that finds the master, connects, runs SET, and then runs WAIT for one replica, for each attempt.
 
-    It is the one that the `watchers` name, or that has the `slot` by the word of these servers, or the `host`.
+    The master is the spec's `host` if there is one. Otherwise it is looked up from the addresses in `watchers`, which
+    are Sentinels, or Redis Cluster nodes if the spec has a `slot`.
     """
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, 3.0)  # seconds: one to find the master, half of one for a replica, and a connection
+        super().__init__(spec, 3.0)  # the timeout allows 1 s to find the master, 0.5 s for WAIT, and time to connect
         self._host = address_of(spec["host"], 6379) if spec.get("host") else None
-        self._asked = [address_of(one, 26379) for one in spec.get("watchers", ())]
-        self._later = [address_of(one, 26379) for one in spec.get("services", ())]  # for when all have new addresses
-        self._master, self._slot = str(spec.get("master", "")), spec.get("slot")
+        self._lookup_pods = [address_of(address, 26379) for address in spec.get("watchers", ())]
+        # The Services are a fallback for when all the pods have new addresses.
+        self._lookup_services = [address_of(address, 26379) for address in spec.get("services", ())]
+        self._master_name = str(spec.get("master", ""))
+        self._slot = spec.get("slot")
         self._login = Login.of(spec)
-        self._login_of_asked = self._login if self._slot is not None else Login.of(spec.get("watcher_login", {}))
-        self._prefix, self._waits = str(spec.get("prefix", "hf:")), bool(spec.get("waits", True))
-        self._keeps, self._idle = bool(spec.get("keeps")), list[RedisConnection]()  # for as long as they work
-        self._reserve = int(spec.get("reserve", 0))  # bytes below `maxmemory` that it leaves free
-        self._outside = bool(spec.get("outside"))  # then the name is looked up each time, and TLS may verify it
+        self._lookup_login = self._login if self._slot is not None else Login.of(spec.get("watcher_login", {}))
+        self._prefix = str(spec.get("prefix", "hf:"))
+        self._waits_for_replica = bool(spec.get("waits", True))
+        self._reuses_connections = bool(spec.get("keeps"))
+        self._idle: list[RedisConnection] = []
+        self._reserve_bytes = int(spec.get("reserve", 0))  # how much of `maxmemory` to leave free
+        # An external host is resolved for each connection, and passed by name so that TLS can verify it.
+        self._is_external = bool(spec.get("outside"))
 
     async def attempt(self, seq: int) -> Result:
-        if self.ledger in _FULL:
+        """Write the key with sequence number `seq`, and return the outcome. Send nothing once memory is
+        nearly full.
+        """
+        if self.ledger in _STOPPED_LEDGERS:
             return Result("unsent")
-        end = asyncio.get_running_loop().time() + self.within
+        deadline = asyncio.get_running_loop().time() + self.within
         try:
-            async with asyncio.timeout_at(end):
-                host, port = await self._find(seq)
+            async with asyncio.timeout_at(deadline):
+                host, port = await self._find_master(seq)
                 connection = self._idle.pop() if self._idle else await RedisConnection.connect(host, port, self._login)
         except (OSError, EOFError, ErrorReply) as error:
             return Result("fail", f"not connected: {words_of(error)}")
         reusable = full = False
         try:
-            result = await self._write(connection, seq, end, "" if self._host else short_name(host))
+            result = await self._write(connection, seq, deadline, "" if self._host else short_name(host))
             reusable = result.outcome != "info"
-            if self._reserve and result.outcome in ("ok", "uncopied") and (seq + 1) % _LOOK_EVERY == 0:
-                result, reusable = replace(result, end=result.end or time.monotonic()), False
+            if self._reserve_bytes and result.outcome in ("ok", "uncopied") and (seq + 1) % _MEMORY_CHECK_INTERVAL == 0:
+                result = replace(result, end=result.end or time.monotonic())  # the memory check is not timed
+                reusable = False
                 with contextlib.suppress(OSError, EOFError, ErrorReply):
-                    if full := await self._is_full(connection, end):
-                        _FULL.add(self.ledger)
+                    if full := await self._is_memory_nearly_full(connection, deadline):
+                        _STOPPED_LEDGERS.add(self.ledger)
                     reusable = True
         finally:
-            if self._keeps and reusable:
+            if self._reuses_connections and reusable:
                 self._idle.append(connection)
             else:
                 connection.close()
         return replace(result, status=NO_ROOM) if full else result
 
     def close(self) -> None:
+        """Close the connections that were kept open for reuse."""
         while self._idle:
             self._idle.pop().close()
 
-    async def _find(self, seq: int) -> Place:
+    async def _find_master(self, seq: int) -> Place:
+        """Return the master's host and port. `seq` rotates which Sentinel or cluster node is queried first."""
         if self._host:
-            return self._host if self._outside else (self.names.address(self._host[0]), self._host[1])
-        first = seq % len(self._asked)
-        asked = [*self._asked[first:], *self._asked[:first], *self._later]
+            return self._host if self._is_external else (self.names.address(self._host[0]), self._host[1])
+        first = seq % len(self._lookup_pods)
+        servers = [*self._lookup_pods[first:], *self._lookup_pods[:first], *self._lookup_services]
         if self._slot is None:
-            return await first_to_name(asked, self._login_of_asked, self._of_sentinel, "no Sentinel names a master")
-        return await first_to_name(asked, self._login_of_asked, self._of_slot, "no server names a master")
+            return await first_to_name(
+                servers, self._lookup_login, self._query_sentinel, "no Sentinel reports a master"
+            )
+        return await first_to_name(servers, self._lookup_login, self._query_slot_owner, "no server reports a master")
 
-    async def _of_sentinel(self, connection: RedisConnection, _: str) -> Place:
-        if not (told := await connection.ask("SENTINEL", "get-master-addr-by-name", self._master)):
-            raise OSError(f"knows no {self._master}")
-        return str(told[0]), int(told[1])
+    async def _query_sentinel(self, connection: RedisConnection, _: str) -> Place:
+        """Return the master's host and port as a Sentinel reports them. Raise OSError if it does not monitor it."""
+        reply = await connection.ask("SENTINEL", "get-master-addr-by-name", self._master_name)
+        if not reply:
+            raise OSError(f"does not monitor a master named {self._master_name}")
+        return str(reply[0]), int(reply[1])
 
-    async def _of_slot(self, connection: RedisConnection, asked: str) -> Place:
+    async def _query_slot_owner(self, connection: RedisConnection, queried_host: str) -> Place:
+        """Return the host and port of the master that owns the test keys' hash slot. Raise OSError if there
+        is none.
+        """
         for first, last, (host, port, *_), *_ in await connection.ask("CLUSTER", "SLOTS"):
             if first <= self._slot <= last:
-                return str(host or asked), int(port)
-        raise OSError(f"knows no master of slot {self._slot}")
+                return str(host or queried_host), int(port)
+        raise OSError(f"reports no master for slot {self._slot}")
 
-    async def _write(self, connection: RedisConnection, seq: int, end: float, master: str) -> Result:
-        key, accepted = f"{self._prefix}{self.ledger}:{self.name}:{seq:06d}", 0.0
+    async def _write(self, connection: RedisConnection, seq: int, deadline: float, master: str) -> Result:
+        """Run SET and, if required, WAIT. `master` names the server in the result, and is queried if it is empty.
+
+        The outcome is "ok", "fail" if SET was rejected, "uncopied" if no replica acknowledged the write, or "info" if
+        it is unknown whether the write took effect.
+        """
+        key = f"{self._prefix}{self.ledger}:{self.name}:{seq:06d}"
+        accepted_at = 0.0
         try:
-            async with asyncio.timeout_at(end):
+            async with asyncio.timeout_at(deadline):
                 await connection.ask("SET", key, str(self.note(seq)), "EX", str(KEY_LIFE_S))
-                accepted = time.monotonic()
-                master = master or await (_own_run if self._outside else _own_address)(connection)
-                copied = not self._waits or await self._is_copied(connection)
+                accepted_at = time.monotonic()
+                if not master:
+                    identify_server = _read_run_id if self._is_external else _read_server_address
+                    master = await identify_server(connection)
+                replicated = not self._waits_for_replica or await self._wait_for_replica(connection)
         except ErrorReply as error:
-            return Result("info" if accepted else "fail", str(error), answered_by=master)
+            return Result("info" if accepted_at else "fail", str(error), answered_by=master)
         except (OSError, EOFError) as error:
             return Result("info", words_of(error), answered_by=master)
-        return Result("ok", answered_by=master) if copied else Result("uncopied", answered_by=master, end=accepted)
+        if replicated:
+            return Result("ok", answered_by=master)
+        return Result("uncopied", answered_by=master, end=accepted_at)
 
-    async def _is_full(self, connection: RedisConnection, end: float) -> bool:
-        """Others write, too: the room that was there at the start may be gone."""
-        async with asyncio.timeout_at(end):
-            facts = dict(re.findall(r"(\w+):(\d+)", str(await connection.ask("INFO", "memory"))))
-        return 0 < int(facts.get("maxmemory", 0)) < int(facts.get("used_memory", 0)) + self._reserve
+    async def _is_memory_nearly_full(self, connection: RedisConnection, deadline: float) -> bool:
+        """Return whether less than the reserve is left of `maxmemory`. Other clients may have used up the space."""
+        async with asyncio.timeout_at(deadline):
+            info = dict(re.findall(r"(\w+):(\d+)", str(await connection.ask("INFO", "memory"))))
+        return 0 < int(info.get("maxmemory", 0)) < int(info.get("used_memory", 0)) + self._reserve_bytes
 
-    async def _is_copied(self, connection: RedisConnection) -> bool:
+    async def _wait_for_replica(self, connection: RedisConnection) -> bool:
+        """Wait up to 500 ms for one replica to acknowledge this connection's writes, and return whether one did."""
         try:
-            return int(await connection.ask("WAIT", "1", "500")) > 0  # one replica within 500 ms
+            return int(await connection.ask("WAIT", "1", "500")) > 0
         except ErrorReply as error:
             if "unknown command" not in str(error):
                 raise
             return True  # a server without WAIT has no stronger confirmation than its OK
 
 
-async def _own_address(connection: RedisConnection) -> str:
-    """That of the server behind a Service or a proxy; empty where it does not tell."""
+async def _read_server_address(connection: RedisConnection) -> str:
+    """Return the IP address of the server behind a Service or proxy, or an empty string if it reports no
+    usable one.
+    """
     try:
-        found = re.search(r"\bladdr=\[?([^\s\]]+)\]?:\d+", str(await connection.ask("CLIENT", "INFO")))
+        match = re.search(r"\bladdr=\[?([^\s\]]+)\]?:\d+", str(await connection.ask("CLIENT", "INFO")))
     except ErrorReply:
         return ""
-    return found[1] if found and not found[1].startswith(("127.0.0.", "::1")) else ""
+    return match[1] if match and not match[1].startswith(("127.0.0.", "::1")) else ""
 
 
-async def _own_run(connection: RedisConnection) -> str:
-    """That of a server outside the cluster, whose address may be a load balancer's; empty where it does not tell."""
+async def _read_run_id(connection: RedisConnection) -> str:
+    """Return the server's `run_id`, or an empty string if it reports none.
+
+    This identifies an external server, whose address may be that of a load balancer.
+    """
     try:
-        found = re.search(r"\brun_id:(\w+)", str(await connection.ask("INFO", "server")))
+        match = re.search(r"\brun_id:(\w+)", str(await connection.ask("INFO", "server")))
     except ErrorReply:
         return ""
-    return found[1] if found else ""
+    return match[1] if match else ""
 
 
 def address_of(text: str, default_port: int) -> tuple[str, int]:
-    """Host and port of `host`, `host:port`; IPv6 in brackets."""
+    """Split `host` or `host:port` into host and port. An IPv6 address must be in brackets."""
     host, colon, port = text.rpartition(":")
     if not colon or "]" in port or not port.isdigit():
         return text.strip("[]"), default_port
@@ -151,40 +188,43 @@ def address_of(text: str, default_port: int) -> tuple[str, int]:
 
 
 async def first_to_name(
-    servers: Sequence[Place], login: Login, ask: Callable[[RedisConnection, str], Awaitable[Place]], nobody: str
+    servers: Sequence[Place], login: Login, query: Callable[[RedisConnection, str], Awaitable[Place]], error_prefix: str
 ) -> Place:
-    """Asks these servers in order, and returns the first primary named. Raises OSError, which begins with `nobody`.
+    """Run `query` on these servers in order, and return the first master address that any of them reports.
 
-    A silent one holds the others up for a moment only: how long a client waits for it is not the platform's doing.
+    If all fail, raise an OSError that starts with `error_prefix`. An unresponsive server delays the next query only
+    briefly, so that a client's timeout is not counted as the platform's downtime.
     """
 
-    async def ask_server(host: str, port: int) -> Place:
-        async with asyncio.timeout(_ANSWER_S):
+    async def query_server(host: str, port: int) -> Place:
+        async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
             connection = await RedisConnection.connect(host, port, login)
             try:
-                return await ask(connection, host)
+                return await query(connection, host)
             finally:
                 connection.close()
 
-    waiting, errors = list(servers), []
-    asked: dict[asyncio.Task[Place], str] = {}
+    remaining = list(servers)
+    errors: list[str] = []
+    pending: dict[asyncio.Task[Place], str] = {}
     try:
-        while waiting or asked:
-            if waiting:
-                host, port = waiting.pop(0)
-                asked[asyncio.create_task(ask_server(host, port))] = host
-            patience = _HEAD_START_S if waiting else None
-            for task in (await asyncio.wait(asked, timeout=patience, return_when=asyncio.FIRST_COMPLETED))[0]:
-                host = asked.pop(task)
+        while remaining or pending:
+            if remaining:
+                host, port = remaining.pop(0)
+                pending[asyncio.create_task(query_server(host, port))] = host
+            timeout = _HEAD_START_S if remaining else None
+            done, _ = await asyncio.wait(pending, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+            for task in done:
+                host = pending.pop(task)
                 try:
                     return task.result()
                 except (OSError, EOFError, ErrorReply) as error:
                     errors.append(f"{host}: {words_of(error)}")
     finally:
-        for task in asked:
+        for task in pending:
             if not task.cancel():
-                task.exception()  # looked at, so that asyncio does not complain about it
-    raise OSError(f"{nobody}: {'; '.join(errors)}")
+                task.exception()  # otherwise asyncio logs that the exception was never retrieved
+    raise OSError(f"{error_prefix}: {'; '.join(errors)}")
 
 
 PROBE = CacheProbe

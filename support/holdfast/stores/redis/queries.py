@@ -19,9 +19,9 @@ from redis.backoff import NoBackoff
 from holdfast.observer.agent.failure import words_of
 from holdfast.observer.agent.tls import Tls, calling
 
-_NO_PASSWORD = ("without any password configured", "no password is set")
+_NO_PASSWORD_ERRORS = ("without any password configured", "no password is set")
 
-# Without this option, the versions that have it read their own version number from disk for every connection.
+# Without this option, the redis-py versions that have it read their version number from disk for every connection.
 _DRIVER_OPTIONS: dict[str, Any] = {}
 if "driver_info" in inspect.signature(AbstractConnection.__init__).parameters:
     from redis.driver_info import DriverInfo
@@ -36,15 +36,16 @@ class Login:
     password: str = ""
     user: str = ""
     tls: Tls | None = None
-    optional: bool = False  # whether the server may want no password
+    optional: bool = False  # whether to continue if the server turns out to have no password
 
     @classmethod
     def of(cls, spec: Mapping[str, Any]) -> Login:
+        """Read the login from the settings of a probe or query."""
         return cls(spec.get("password", ""), spec.get("user", ""), spec.get("tls"), bool(spec.get("optional")))
 
 
 class ErrorReply(Exception):
-    """An error reply of the server; nothing was applied."""
+    """An error reply from the server, which means that the command was not applied."""
 
     @property
     def code(self) -> str:
@@ -53,7 +54,10 @@ class ErrorReply(Exception):
 
 
 class _VerbatimErrors(_AsyncRESP2Parser):
-    """Keeps an error reply whole. redis-py would drop its code, and take LOADING or NOAUTH for a lost connection."""
+    """A parser that keeps error replies unchanged.
+
+    redis-py's default drops the error code, and treats LOADING or NOAUTH as a lost connection.
+    """
 
     EXCEPTION_CLASSES: ClassVar[dict[str, Any]] = {}  # type: ignore[misc]
 
@@ -64,7 +68,9 @@ def _skip_handshake(connection: AbstractConnection) -> None:
 
 
 class _SingleConnection(Connection):
-    """Sends only what it is asked to, once: no HELLO, CLIENT SETINFO, retry or reconnect. Replies are not converted."""
+    """A connection that sends each command once, and returns raw replies: no HELLO, CLIENT SETINFO, retry
+    or reconnect.
+    """
 
     def __init__(self, host: str, port: int, tls: Tls | None) -> None:
         super().__init__(
@@ -83,49 +89,61 @@ class _SingleConnection(Connection):
         self._tls = tls
 
     async def _connect(self) -> None:
-        """Uses a shared TLS context: redis-py would make one for each connection, which takes longer than a write."""
-        secure = None if self._tls is None else calling(self._tls)
-        self._reader, self._writer = await asyncio.open_connection(self.host, self.port, ssl=secure)
+        """Open the socket with a shared TLS context. redis-py would create one each time, which is slower
+        than a write.
+        """
+        tls_context = None if self._tls is None else calling(self._tls)
+        self._reader, self._writer = await asyncio.open_connection(self.host, self.port, ssl=tls_context)
 
-    async def send(self, *words: str) -> None:
-        """Replaces `send_command`, which reconnects without AUTH, and on Python 3.12 raises TypeError after a reset."""
+    async def send(self, *command: str) -> None:
+        """Send one command without reading its reply.
+
+        This replaces `send_command`, which reconnects without AUTH, and on Python 3.12 raises TypeError after a reset.
+        """
         if not self._writer:
             raise OSError("the line was cut")
-        self._writer.write(b"".join(self.pack_command(*words)))
+        self._writer.write(b"".join(self.pack_command(*command)))
         await self._writer.drain()
 
     def abort(self) -> None:
-        """Does not linger: a TLS goodbye to a frozen server would hold its buffers for half a minute."""
+        """Drop the connection at once. A TLS shutdown with a frozen server would hold the buffers for half
+        a minute.
+        """
         if self._writer:
             self._writer.transport.abort()
         self._reader = self._writer = None
 
 
 class RedisConnection:
-    """One connection. The caller sets timeouts (asyncio.timeout); a lost connection raises OSError or EOFError."""
+    """A connection to a Redis server or Sentinel.
+
+    The caller sets timeouts with `asyncio.timeout`. A lost connection raises OSError or EOFError.
+    """
 
     def __init__(self, host: str, port: int, tls: Tls | None) -> None:
         self._connection = _SingleConnection(host, port, tls)
 
     @classmethod
     async def connect(cls, host: str, port: int, login: Login) -> RedisConnection:
-        """Connects, and sends AUTH unless user and password are empty."""
+        """Open a connection, and send AUTH if the login has a user or password."""
         connection = cls(host, port, login.tls)
         try:
-            with _own_errors():
+            with _translate_errors():
                 await connection._connection.connect()  # type: ignore[no-untyped-call]
-            if login.password or login.user:
-                await connection.ask("AUTH", *([login.user] if login.user else []), login.password)
+            if login.user:
+                await connection.ask("AUTH", login.user, login.password)
+            elif login.password:
+                await connection.ask("AUTH", login.password)
         except BaseException as error:
-            if not (login.optional and any(words in str(error) for words in _NO_PASSWORD)):
+            if not (login.optional and any(phrase in str(error) for phrase in _NO_PASSWORD_ERRORS)):
                 connection.close()
                 raise
         return connection
 
-    async def ask(self, *words: str) -> Any:
-        """Sends one command and returns its reply: text, a number, a list or None. Raises ErrorReply."""
-        with _own_errors():
-            await self._connection.send(*words)
+    async def ask(self, *command: str) -> Any:
+        """Send one command, and return its reply: text, a number, a list or None. Raise ErrorReply for an error."""
+        with _translate_errors():
+            await self._connection.send(*command)
             return await self._connection.read_response(disconnect_on_error=False)
 
     def close(self) -> None:
@@ -133,8 +151,12 @@ class RedisConnection:
 
 
 @contextlib.contextmanager
-def _own_errors() -> Iterator[None]:
-    """Raises the socket's own error in place of redis-py's, since the host reads its errno and its words."""
+def _translate_errors() -> Iterator[None]:
+    """Convert redis-py's exceptions into ErrorReply, OSError or EOFError.
+
+    The socket's original error is raised if there is one, because holdfast classifies failures by errno and message. It
+    also matches the two messages here.
+    """
     try:
         yield
     except ResponseError as error:
@@ -146,21 +168,25 @@ def _own_errors() -> Iterator[None]:
         raise cause if isinstance(cause, OSError) else EOFError("the line was cut") from None
 
 
-async def redis(question: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """Sends `commands` in order on a new connection."""
-    answers: list[Any] = []
+async def redis(request: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """Run the request's `commands` in order on a new connection, and return the replies under "answers".
+
+    An error reply becomes `{"refused": message}`. If the connection fails or takes more than `within` seconds, the
+    result also has an "error".
+    """
+    replies: list[Any] = []
     try:
         async with asyncio.timeout(within):
-            connection = await RedisConnection.connect(question["host"], int(question["port"]), Login.of(question))
+            connection = await RedisConnection.connect(request["host"], int(request["port"]), Login.of(request))
             with contextlib.closing(connection):
-                for words in question["commands"]:
+                for command in request["commands"]:
                     try:
-                        answers.append(await connection.ask(*map(str, words)))
+                        replies.append(await connection.ask(*map(str, command)))
                     except ErrorReply as error:
-                        answers.append({"refused": str(error)})
+                        replies.append({"refused": str(error)})
     except (OSError, EOFError, ErrorReply) as error:
-        return {"error": words_of(error), "refused": isinstance(error, ErrorReply), "answers": answers}
-    return {"answers": answers}
+        return {"error": words_of(error), "refused": isinstance(error, ErrorReply), "answers": replies}
+    return {"answers": replies}
 
 
 QUERIES = {"redis": redis}

@@ -23,39 +23,44 @@ from holdfast.stores.redis.cluster import facts_of, redis_of
 from holdfast.stores.redis.switchover import SentinelFailover
 from holdfast.stores.redis.view import CacheView
 
-_RATE = 5.0  # samples per second, as promised
-_ASK_S = 1.0  # seconds for one answer: a server that is well answers in milliseconds
-_THREADS = 15  # three servers, each asked five times a second, for one second each at most
-_BACK_S = 60.0  # seconds until the restarted server works again
-_AFTER_S = 12.0  # seconds of sampling after that: Sentinels correct a wrong role only after eight
-_MISSED_S = 3.0  # uptime that a server may have when it is first seen: its pod IP is reported a moment later
-_SEEN_SHARE = 0.8  # of the planned samples must have been taken, or the rate was not kept
+_SAMPLES_PER_S = 5.0
+_QUERY_TIMEOUT_S = 1.0  # a healthy server responds in milliseconds
+_THREADS = 15  # three servers, each queried five times a second, for up to one second each
+_RESTART_TIMEOUT_S = 60.0
+_EXTRA_SAMPLING_S = (
+    12.0  # how long sampling continues after the restart: Sentinels take eight seconds to correct a wrong role
+)
+_MAX_UNSAMPLED_UPTIME_S = (
+    3.0  # a new server cannot be sampled at once, because its pod IP is reported a moment after it starts
+)
+_MIN_SAMPLE_SHARE = 0.8  # the share of the planned samples that a verdict needs
 
 
 @dataclass(frozen=True, slots=True)
 class RoleReply:
-    """What one server said of itself."""
+    """One server's reply to ROLE and INFO."""
 
-    role: str  # empty: it did not answer
-    process: str = ""  # identity of the server process
-    age: float = 0.0  # seconds that this process has run
+    role: str  # empty if the server did not respond
+    process: str = ""  # its run_id
+    age: float = 0.0  # its uptime in seconds
 
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """All servers at one moment."""
+    """The roles of all servers at one moment."""
 
-    at: float  # on the suite's clock
+    at: float  # on holdfast's clock
     servers: Mapping[str, RoleReply]
 
     @property
     def masters(self) -> list[str]:
-        return sorted(name for name, answered in self.servers.items() if answered.role == "master")
+        """The sorted names of the pods that reported the master role."""
+        return sorted(name for name, reply in self.servers.items() if reply.role == "master")
 
 
 @dataclass(slots=True)
 class RoleWatch:
-    """Samples on schedule until it is stopped, however slow the servers are."""
+    """Samples every server's role in the background at a fixed rate, however slowly the servers respond."""
 
     system: Installation
     samples: list[Sample] = field(default_factory=list)
@@ -65,45 +70,54 @@ class RoleWatch:
     error: str = ""
 
     def start(self) -> None:
-        self._running = self._pool.submit(self._look_on, self.system.observer.nodes()[0])
+        """Start sampling the servers' roles in a background thread."""
+        self._running = self._pool.submit(self._sample_until_stopped, self.system.observer.nodes()[0])
 
     def stop(self) -> None:
-        """Ends looking; a second call does nothing more."""
+        """Stop sampling, and wait until `samples` is filled in. It is safe to call this twice."""
         self._stop.set()
         if self._running is not None:
             self._running.result()
         self._pool.shutdown()
 
-    def _look_on(self, node: str) -> None:
-        begin, number = SYSTEM_CLOCK.now(), 0
+    def _sample_until_stopped(self, node: str) -> None:
+        """Query all servers at a fixed rate through the observer on `node`. Once stopped, collect `samples`."""
+        started_at = SYSTEM_CLOCK.now()
+        tick = 0
         pending: list[tuple[float, dict[str, Future[RoleReply]]]] = []
         while not self._stop.is_set():
-            SYSTEM_CLOCK.sleep(max(0.0, begin + number / _RATE - SYSTEM_CLOCK.now()))
-            number += 1
+            SYSTEM_CLOCK.sleep(max(0.0, started_at + tick / _SAMPLES_PER_S - SYSTEM_CLOCK.now()))
+            tick += 1
             try:
                 pods = [pod for pod in redis_of(self.system).pods() if pod.ip]
             except ApiError as error:
                 self.error = f"the servers could not be listed: {error}"
                 continue
-            asked = {pod.name: self._pool.submit(self._ask, pod, node) for pod in pods}
-            pending.append((SYSTEM_CLOCK.now(), asked))
-        self.samples = [Sample(at, {name: one.result() for name, one in asked.items()}) for at, asked in pending]
+            futures = {pod.name: self._pool.submit(self._query_role, pod, node) for pod in pods}
+            pending.append((SYSTEM_CLOCK.now(), futures))
+        samples: list[Sample] = []
+        for sampled_at, futures in pending:
+            samples.append(Sample(sampled_at, {name: future.result() for name, future in futures.items()}))
+        self.samples = samples
 
-    def _ask(self, pod: Pod, node: str) -> RoleReply:
+    def _query_role(self, pod: Pod, node: str) -> RoleReply:
+        """Return a server's role, `run_id` and uptime. The role is empty if the query fails."""
         try:
-            role, info = redis_of(self.system).ask_server(pod, ["ROLE"], ["INFO", "server"], within=_ASK_S, node=node)
+            role, info = redis_of(self.system).ask_server(
+                pod, ["ROLE"], ["INFO", "server"], within=_QUERY_TIMEOUT_S, node=node
+            )
         except (ObserverError, RespError):
             return RoleReply("")
-        facts = facts_of(info)
-        return RoleReply(str(role[0]), facts.get("run_id", ""), float(facts.get("uptime_in_seconds", 0)))
+        fields = facts_of(info)
+        return RoleReply(str(role[0]), fields.get("run_id", ""), float(fields.get("uptime_in_seconds", 0)))
 
 
 @dataclass(frozen=True, slots=True)
 class RestartedServer:
-    """A server that was restarted while another one was master."""
+    """The restart of one replica, with the roles that all servers reported during it."""
 
     server: str
-    process: str  # identity of its process before
+    process: str  # its run_id before the restart
     master: str  # the master before the restart
     begin: float
     end: float
@@ -111,124 +125,157 @@ class RestartedServer:
 
     @property
     def life(self) -> list[Sample]:
-        """The samples in which the new process answered."""
-        seen = [(one, one.servers.get(self.server)) for one in self.samples]
-        return [one for one, told in seen if told and told.process and told.process != self.process]
+        """The samples in which the server responded after its restart."""
+        samples: list[Sample] = []
+        for sample in self.samples:
+            reply = sample.servers.get(self.server)
+            if reply and reply.process and reply.process != self.process:
+                samples.append(sample)
+        return samples
 
     def figures(self) -> list[tuple[str, str]]:
-        age = f"{self.life[0].servers[self.server].age:.0f} s" if self.life else "never"
+        """Return (label, value) rows that summarise the samples for the report."""
+        uptime = f"{self.life[0].servers[self.server].age:.0f} s" if self.life else "it never responded"
         return [
-            ("looks", f"{len(self.samples)} in {self.end - self.begin:.1f} s"),
-            ("with two masters", str(sum(len(one.masters) > 1 for one in self.samples))),
-            ("answered by the new process", str(len(self.life))),
-            ("its age when first seen", age),
+            ("samples", f"{len(self.samples)} in {self.end - self.begin:.1f} s"),
+            ("samples with two masters", str(sum(len(sample.masters) > 1 for sample in self.samples))),
+            ("samples with a reply from the restarted server", str(len(self.life))),
+            ("its uptime at the first reply", uptime),
         ]
 
     def __str__(self) -> str:
-        return f"{self.server} restarted beside {self.master}: {len(self.samples)} samples, {len(self.life)} at it"
+        return (
+            f"{self.server} restarted while {self.master} was master: {len(self.samples)} samples, "
+            f"{len(self.life)} with a reply from the restarted server"
+        )
 
 
-def _move_away_from_first(world: World) -> None:
-    """Gives the master's role to another server if the first one has it."""
+def _ensure_first_pod_is_replica(world: World) -> None:
+    """If the first pod by name is the master, have a Sentinel promote another server, and wait for recovery."""
     system = world.installation
     view = redis_of(system).view()
     if view.master is None:
         raise Unknown(f"the cache has no master: {view}")
     first = min(server.pod.name for server in view.servers)
     if view.master.pod.name == first:
-        cache, watcher = redis_of(system), view.watchers[0].pod
-        place, name = cache.sentinels.place(watcher), cache.sentinels.master
-        injector(world).once(SentinelFailover(place, name, lambda words: cache.ask_sentinel(watcher, words)[0]), [])
+        cache = redis_of(system)
+        sentinel = view.watchers[0].pod
+        switchover = SentinelFailover(
+            cache.sentinels.place(sentinel),
+            cache.sentinels.master,
+            lambda command: cache.ask_sentinel(sentinel, command)[0],
+        )
+        injector(world).once(switchover, [])
         redis_of(world.installation).await_rejoin(world, world.suite.limits.rejoin)
 
 
 def lose_first_follower(world: World) -> RestartedServer:
-    """Force-deletes a replica and samples all roles until it works again, and a while longer.
+    """Force-delete a replica, and sample every server's role until shortly after its replacement is ready.
 
-    It is the first server: the one that a wrong configuration always starts as the master.
+    The target is the first pod by name, because a faulty configuration always starts that one as a master.
     """
-    _move_away_from_first(world)
-    system, view = world.installation, redis_of(world.installation).view()
+    _ensure_first_pod_is_replica(world)
+    system = world.installation
+    view = redis_of(system).view()
     first = min(view.servers, key=lambda server: server.pod.name)
     if view.master is None or view.master.pod.name == first.pod.name:
-        raise Unknown(f"the first server is to be restarted beside another master: {view}")
-    process = redis_of(system).process_at(first.pod.ip)
-    watch = RoleWatch(system)
-    world.clean_ups.add("stop looking at the roles", watch.stop)
-    begin = SYSTEM_CLOCK.now()
-    watch.start()
+        raise Unknown(f"this test restarts {first.pod.name} as a replica, but no other server is the master: {view}")
+    run_id = redis_of(system).process_at(first.pod.ip)
+    sampler = RoleWatch(system)
+    world.clean_ups.add("stop sampling the servers' roles", sampler.stop)
+    started_at = SYSTEM_CLOCK.now()
+    sampler.start()
     injector(world).once(redis_of(system).lost(first.pod, PodLoss.KILL), [first.pod])
-    _look_until_calm(world, first.pod)
-    watch.stop()
-    if watch.error:
-        raise Unknown(watch.error)
-    seen = RestartedServer(first.pod.name, process, view.master.pod.name, begin, SYSTEM_CLOCK.now(), watch.samples)
-    attach_table("Looks at the roles", ["figure", "value"], seen.figures())
-    return seen
+    _wait_for_replacement(world, first.pod)
+    sampler.stop()
+    if sampler.error:
+        raise Unknown(sampler.error)
+    restart = RestartedServer(
+        first.pod.name, run_id, view.master.pod.name, started_at, SYSTEM_CLOCK.now(), sampler.samples
+    )
+    attach_table("Server roles during the restart", ["figure", "value"], restart.figures())
+    return restart
 
 
-def _look_until_calm(world: World, before: Pod) -> None:
-    """Until the successor has been ready for some seconds, or the time is over; judges nothing."""
+def _wait_for_replacement(world: World, old_pod: Pod) -> None:
+    """Wait until the pod's replacement has stayed ready for several seconds. Raise Broken on timeout."""
 
-    def look(_: Deadline) -> bool:
-        ready = [pod.uid for pod in redis_of(world.installation).ready_pods() if pod.name == before.name]
-        return bool(ready) and ready != [before.uid]
+    def is_replacement_ready(_: Deadline) -> bool:
+        ready_uids = [pod.uid for pod in redis_of(world.installation).ready_pods() if pod.name == old_pod.name]
+        return bool(ready_uids) and ready_uids != [old_pod.uid]
 
-    reason = f"{before.name} does not come back"
-    world.eventually(look, equal_to(True), _BACK_S + _AFTER_S, reason, lasting=_AFTER_S)
+    reason = f"{old_pod.name} did not become ready again after it was deleted"
+    world.eventually(
+        is_replacement_ready, equal_to(True), _RESTART_TIMEOUT_S + _EXTRA_SAMPLING_S, reason, lasting=_EXTRA_SAMPLING_S
+    )
 
 
 def never_two_masters() -> ComplaintMatcher[RestartedServer]:
-    """Matches when no sample showed two masters. Raises Unknown when there were too few samples to say so."""
+    """Match if no sample shows two masters. The matcher raises Unknown if there are too few samples to be sure."""
 
-    def complaints(seen: RestartedServer) -> list[str]:
-        double = [one for one in seen.samples if len(one.masters) > 1]
-        if double:
-            first = double[0]
-            cause = ["restarted first server came up as second master"] if seen.server in first.masters else []
-            when = first.at - seen.begin
-            names = " and ".join(first.masters)
-            return [
-                *cause,
-                f"{names} were master at once in {len(double)} of {len(seen.samples)} samples, from {when:.1f} s on",
-            ]
-        return _doubts(seen)
+    def complaints(restart: RestartedServer) -> list[str]:
+        split_samples = [sample for sample in restart.samples if len(sample.masters) > 1]
+        if not split_samples:
+            _require_enough_samples(restart)
+            return []
+        first = split_samples[0]
+        problems: list[str] = []
+        if restart.server in first.masters:
+            problems.append("the restarted first server came up as second master")
+        names = " and ".join(first.masters)
+        problems.append(
+            f"{names} were masters at the same time in {len(split_samples)} of {len(restart.samples)} samples, "
+            f"starting {first.at - restart.begin:.1f} s into the restart"
+        )
+        return problems
 
-    return without_complaints("one master at most in every sample", complaints)
-
-
-def _doubts(seen: RestartedServer) -> list[str]:
-    planned = (seen.end - seen.begin) * _RATE
-    if len(seen.samples) < planned * _SEEN_SHARE:
-        raise Unknown(f"only {len(seen.samples)} of {planned:.0f} samples were made")
-    if not seen.life:
-        raise Unknown(f"the new process of {seen.server} was never seen")
-    age = seen.life[0].servers[seen.server].age
-    if age > _MISSED_S:
-        raise Unknown(f"{seen.server} was first seen {age:.0f} s after its start")
-    wanted = (seen.end - seen.life[0].at) * _RATE * _SEEN_SHARE
-    if len(seen.life) < wanted:
-        raise Unknown(f"{seen.server} answered only {len(seen.life)} samples")
-    return []
+    return without_complaints("at most one master in every sample", complaints)
 
 
-def takes_its_place(seen: RestartedServer) -> ComplaintMatcher[CacheView]:
+def _require_enough_samples(restart: RestartedServer) -> None:
+    """Raise Unknown if the samples are too sparse, or start too late, to rule out a short-lived second master."""
+    planned = (restart.end - restart.begin) * _SAMPLES_PER_S
+    if len(restart.samples) < planned * _MIN_SAMPLE_SHARE:
+        raise Unknown(f"only {len(restart.samples)} of {planned:.0f} planned samples of the servers' roles were taken")
+    after_restart = restart.life
+    if not after_restart:
+        raise Unknown(f"{restart.server} never responded after its restart, so its role is unknown")
+    uptime = after_restart[0].servers[restart.server].age
+    if uptime > _MAX_UNSAMPLED_UPTIME_S:
+        raise Unknown(
+            f"{restart.server} first responded {uptime:.0f} s after it started, so its initial role is unknown"
+        )
+    required = (restart.end - after_restart[0].at) * _SAMPLES_PER_S * _MIN_SAMPLE_SHARE
+    if len(after_restart) < required:
+        raise Unknown(
+            f"{restart.server} responded in only {len(after_restart)} samples after its restart, "
+            "too few to rule out a second master"
+        )
+
+
+def takes_its_place(restart: RestartedServer) -> ComplaintMatcher[CacheView]:
+    """Match if the master is unchanged, and the restarted server is a replica with a working link to it."""
+
     def complaints(view: CacheView) -> list[str]:
         if view.master is None:
-            return [f"there is no master that the Sentinels name: {view}"]
-        first = next((server for server in view.servers if server.pod.name == seen.server), None)
-        role = first.role if first else ""
-        found = [] if view.master.pod.name == seen.master else [f"the Sentinels name {view.master.pod.name}"]
-        if role != "slave":
-            return [*found, f"{seen.server} is {role or 'silent'}"]
-        # A replica whose link is down receives no writes.
-        return found if first and first.link == "up" else [*found, f"{seen.server} has no link to its master"]
+            return [f"no master is confirmed by a majority of the Sentinels: {view}"]
+        problems: list[str] = []
+        if view.master.pod.name != restart.master:
+            problems.append(f"the master has changed from {restart.master} to {view.master.pod.name}")
+        restarted = next((server for server in view.servers if server.pod.name == restart.server), None)
+        if restarted is None or not restarted.role:
+            problems.append(f"{restart.server} is unresponsive")
+        elif restarted.role != "slave":
+            problems.append(f"{restart.server} is {restarted.role} instead of a replica")
+        elif restarted.link != "up":  # such a replica receives no writes
+            problems.append(f"{restart.server} has no link to its master")
+        return problems
 
-    return without_complaints(f"{seen.server} follows {seen.master}", complaints)
+    return without_complaints(f"{restart.server} is a replica of {restart.master}", complaints)
 
 
 def demand_its_place(world: World) -> None:
-    """Raises Broken unless the restarted server ends up with the role that the Sentinels give it."""
-    reason = "A restarted cache server did not take the role that the watchers give it"
-    matcher, within = takes_its_place(world.things.get(RestartedServer)), world.suite.limits.at_rest
-    world.eventually(lambda _: redis_of(world.installation).view(), matcher, within, reason)
+    """Raise Broken unless the restarted server rejoins as a replica of the same master."""
+    headline = "A restarted cache server did not rejoin as a replica of the same master"
+    matcher = takes_its_place(world.things.get(RestartedServer))
+    world.eventually(lambda _: redis_of(world.installation).view(), matcher, world.suite.limits.at_rest, headline)

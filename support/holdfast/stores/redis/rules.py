@@ -36,12 +36,12 @@ _WITH_FAILOVER = PromisesAtRisk(
 _WITHOUT_FAILOVER = PromisesAtRisk(spare=(), readiness=("RD-108",), budget=(), machines=(), volume=("RD-108",))
 PROXY_PROMISES = ("RD-102",)
 NO_FAILOVER_FINDING = general.NO_FAILOVER.found(
-    "nothing fails it over: writes stop until its master is back", ("RD-102", "RD-103")
+    "there is no automatic failover: if the master fails, writes stop until it is back", ("RD-102", "RD-103")
 )
 
 
 def check_manifests(workload: DeclaredWorkload, server: Json, *, fails_over: bool) -> Iterator[Finding]:
-    """Yield the findings that the manifests of any Redis can have."""
+    """Yield the findings in a Redis server's manifests: general workload risks, missing persistence, and eviction."""
     configuration = Configuration(workload, server)
     yield from workload.risks(server, _WITH_FAILOVER if fails_over else _WITHOUT_FAILOVER)
     yield from detect_no_aof_in_manifests(configuration, ("RD-104", "RD-105") if fails_over else ("RD-108",))
@@ -50,13 +50,13 @@ def check_manifests(workload: DeclaredWorkload, server: Json, *, fails_over: boo
 
 # --- The append-only file ---
 
-_IN_FILE = "`appendonly yes` in the file or the arguments with which the server starts"
-# A server that starts with `appendonly yes` and has no such file ignores its snapshot.
+_AOF_AT_STARTUP = "`appendonly yes` in the server's configuration file or arguments"
+# A server that starts with `appendonly yes` ignores its snapshot, even if there is no append-only file yet.
 NO_AOF = Rule(
     "redis-no-aof",
     summary="`appendonly no`",
     fix="First run `CONFIG SET appendonly yes` on every server, and wait until INFO shows `aof_rewrite_in_progress:0`: "
-    f"else it restarts empty. Only then set {_IN_FILE}.",
+    f"otherwise it would restart empty. Only then set {_AOF_AT_STARTUP}.",
     stops=Stops.PRIMARY,
     chart_values={
         "bitnami-redis": {"commonConfiguration": "appendonly yes\n"},
@@ -66,14 +66,14 @@ NO_AOF = Rule(
 )
 AOF_OFF_AT_START = Rule(
     "redis-aof-off-at-start",
-    summary="it appends now, but starts without its append-only file",
-    fix=f"Set {_IN_FILE}, too.",
+    summary="`appendonly` is on now, but off in the startup configuration",
+    fix=f"Set {_AOF_AT_STARTUP}, too.",
     stops=Stops.PRIMARY,
 )
 AOF_NOT_ON_VOLUME = Rule(
     "redis-aof-not-on-volume",
-    summary="its `dir` goes with the pod",
-    fix=f"{COPY_FIRST} Put its `dir` on one.",
+    summary="the data directory (`dir`) is not on a persistent volume",
+    fix=f"{COPY_FIRST} Put Redis's `dir` on a PersistentVolumeClaim.",
     stops=Stops.PRIMARY,
     chart_values={
         "bitnami-redis-master": {"master": {"persistence": {"enabled": True}}},
@@ -84,27 +84,30 @@ AOF_NOT_ON_VOLUME = Rule(
 )
 AOF_UNWRITABLE = Rule(
     "redis-aof-unwritable",
-    summary="its last write to the append-only file has failed",
-    fix="Free space on its volume, and read its log.",
+    summary="the last write to the append-only file failed",
+    fix="Free up space on the server's volume, and check its log.",
     stops=Stops.PRIMARY,
 )
 _AOF_IS_WRITTEN = "aof_enabled:1|aof_rewrite_in_progress:0|aof_rewrite_scheduled:0|aof_last_bgrewrite_status:ok"
 
 
 def detect_no_aof_in_manifests(configuration: Configuration, promises: PromiseIds) -> Iterator[Finding]:
-    """Check whether a server starts with an append-only file."""
+    """Yield a finding if the manifests start the server without an append-only file."""
     if configuration.appends != "no":
         return
     if configuration.disables_snapshots:
-        text = "nothing is kept on disk: a server comes back empty, and its replicas follow it"
+        text = "nothing is kept on disk: a master restarts empty, and its replicas then drop their data too"
     else:
         text = "there is no append-only file: a crash loses every write since the last snapshot"
-    was_read = bool(configuration.stated("appendonly", "no"))
-    yield as_guess(NO_AOF.found(text, promises), unless=was_read)
+    is_certain = bool(configuration.stated("appendonly", "no"))
+    yield as_guess(NO_AOF.found(text, promises), unless=is_certain)
 
 
 def running_without_aof(pod: str, save: str | None, promises: PromiseIds) -> Finding:
-    """Return the finding for a server that does not append. `save` is that setting, or None if it is unreadable."""
+    """Return the finding for a running server that has no append-only file.
+
+    `save` is the server's snapshot schedule, or None if that setting cannot be read.
+    """
     if save is None:
         text = "has no append-only file (appendonly no): a crash loses every write since its last snapshot, if any"
     elif save:
@@ -117,7 +120,7 @@ def running_without_aof(pod: str, save: str | None, promises: PromiseIds) -> Fin
 def detect_unreliable_aof(
     pod: str, info: Info, promises: PromiseIds, *, off_at_start: bool, on_volume: bool
 ) -> Iterator[Finding]:
-    """Check whether the append-only file of a running server would bring its data back."""
+    """Yield a finding for each reason why a server's append-only file would not restore its data after a restart."""
     if off_at_start:
         text = (
             f"{pod} has an append-only file now, but starts without it (appendonly no): "
@@ -125,13 +128,14 @@ def detect_unreliable_aof(
         )
         yield AOF_OFF_AT_START.found(text, promises)
     if not on_volume:
-        text = f"{pod} has its append-only file on no persistent volume: a new pod comes back empty"
+        text = f"{pod} does not keep its append-only file on a persistent volume: a new pod starts empty"
         yield AOF_NOT_ON_VOLUME.found(text, promises)
     if info.get("aof_last_write_status", "ok") != "ok":
         yield AOF_UNWRITABLE.found(f"{pod} cannot write its append-only file", promises, passing=True)
 
 
 def _enable_aof(servers: Servers, _finding: Finding) -> list[Change]:
+    """Return the changes that enable the append-only file, first on the running servers and then at startup."""
     if not servers.on_volume:
         return _enable_aof_on_new_volume(servers.workload)
     text = (
@@ -144,11 +148,12 @@ def _enable_aof(servers: Servers, _finding: Finding) -> list[Change]:
 
 
 def _enable_aof_on_new_volume(workload: DeclaredWorkload) -> list[Change]:
+    """Return the changes that add a persistent volume and enable the append-only file on it."""
     enable = "Set `appendonly yes`."
     add_volume = general.ON_VOLUME + new_claim_warning(workload)
     if chart_with_values(workload, NO_AOF) and chart_with_values(workload, AOF_NOT_ON_VOLUME):
         return [change_in_words(workload, NO_AOF, enable), change_in_words(workload, AOF_NOT_ON_VOLUME, add_volume)]
-    # Values for only one of the two would empty the store for nothing, so use a rule that has no values.
+    # Helm values for only one of the two changes would empty the store for nothing, so use a rule without values.
     return [change_in_words(workload, general.OTHER, f"{enable} {add_volume}")]
 
 
@@ -156,19 +161,20 @@ def _enable_aof_on_new_volume(workload: DeclaredWorkload) -> list[Change]:
 
 EVICTS = Rule(
     "redis-evicts",
-    summary="a `maxmemory-policy` that evicts",
-    fix="If its keys are more than a cache, set `maxmemory-policy noeviction`: when full, it then refuses writes.",
+    summary="`maxmemory-policy` allows keys to be evicted",
+    fix="If Redis holds data that must not be lost, set `maxmemory-policy noeviction`. "
+    "It then rejects writes when it is full.",
     promises=("RD-107",),
 )
 EVICTS_AT_START = Rule(
     "redis-evicts-at-start",
-    summary="it holds more than the `maxmemory` with which it starts",
-    fix="Raise `maxmemory` in the file or the arguments with which it starts.",
+    summary="the server holds more data than its startup `maxmemory` allows",
+    fix="Raise `maxmemory` in the server's configuration file or arguments.",
     stops=Stops.PRIMARY,
 )
 MEMORY_LOW = Rule(
     "redis-memory-low",
-    summary="too little room in its memory",
+    summary="too little free memory",
     fix="Raise `maxmemory` and the container's memory limit.",
     promises=("RD-107",),
     stops=Stops.WRITES,
@@ -180,20 +186,20 @@ _MEGABYTE = 1_000_000
 def detect_eviction(policy: str, maxmemory: str) -> list[Finding]:
     """Return a finding if these settings let Redis evict keys."""
     if policy.startswith(_EVICTING_POLICIES) and maxmemory not in ("", "0"):
-        return [EVICTS.found("values are thrown away when the memory is full")]
+        return [EVICTS.found("Redis evicts keys when its memory is full")]
     return []
 
 
 def detect_eviction_in_manifests(configuration: Configuration) -> Iterator[Finding]:
-    """Check whether a server starts with settings that evict keys."""
+    """Yield a finding if the manifests start the server with settings that evict keys."""
     policy, maxmemory = configuration.likely_eviction_settings
-    was_read = policy == configuration.stated("maxmemory-policy") and maxmemory == configuration.stated("maxmemory")
+    is_certain = policy == configuration.stated("maxmemory-policy") and maxmemory == configuration.stated("maxmemory")
     for finding in detect_eviction(policy, maxmemory):
-        yield as_guess(finding, unless=was_read)
+        yield as_guess(finding, unless=is_certain)
 
 
 def detect_eviction_at_start(pod: str, info: Info, at_start: Configuration, promises: PromiseIds) -> Iterator[Finding]:
-    """Compare the memory that a running server uses with the limit that a restart would bring back."""
+    """Yield a finding if a restart would evict keys, because the server holds more than its startup `maxmemory`."""
     limit = start.size_of(at_start.stated("maxmemory"))
     policy = at_start.stated("maxmemory-policy")
     used = int(info.get("used_memory", 0))
@@ -206,7 +212,7 @@ def detect_eviction_at_start(pod: str, info: Info, at_start: Configuration, prom
 def detect_full_maxmemory(description: str, policy: str, *, used: int, limit: int, needed: int) -> list[Finding]:
     """Return a finding if `maxmemory` leaves fewer bytes free than are needed. A limit of 0 means none."""
     if 0 < limit < used + needed:
-        effect = "fill it" if policy == "noeviction" else "evict others"
+        effect = "fill its memory" if policy == "noeviction" else "evict others"
         return [MEMORY_LOW.found(f"{description}, so new keys would {effect}")]
     return []
 
@@ -214,14 +220,15 @@ def detect_full_maxmemory(description: str, policy: str, *, used: int, limit: in
 def detect_full_container(pod: str, *, used: int, limit: int, needed: int) -> list[Finding]:
     """Return a finding if the container's limit leaves fewer bytes free than are needed. A limit of 0 means none."""
     if 0 < limit < used + needed:
-        return [MEMORY_LOW.found(f"{pod} takes {used / _MEGABYTE:.1f} MB of its limit of {limit / _MEGABYTE:.1f} MB")]
+        text = f"{pod} uses {used / _MEGABYTE:.1f} MB of its container's memory limit of {limit / _MEGABYTE:.1f} MB"
+        return [MEMORY_LOW.found(text)]
     return []
 
 
 # --- A master without a replica ---
 
 CUT_OFF = "RD-110"  # the promise about a master that is cut off
-CUT_OFF_S = 15  # how long that lets it confirm writes
+CUT_OFF_S = 15  # how long that promise allows the master to keep confirming writes
 NO_REPLICAS = "NOREPLICAS"  # the error when min-replicas-to-write is not met
 WRITES_ALONE = Rule(
     "redis-writes-without-replica",
@@ -245,30 +252,36 @@ WRITES_ALONE = Rule(
 WAITS_FOR_REPLICA = Rule(
     "redis-waits-for-replica",
     summary="`min-replicas-to-write` refused writes during a failover",
-    fix="Find out in the replicas' logs why none followed the master sooner, or agree on a longer time under "
-    "`limits`. Without `min-replicas-to-write`, a master that is cut off would confirm writes that are then "
-    "lost.",
+    fix="Check the replicas' logs for why none connected to the new master sooner, or allow more time under "
+    "`limits` in the profile. Keep `min-replicas-to-write`: without it, a master that is cut off would confirm "
+    "writes that are then lost.",
     explains=(),
 )
 
 
-def writes_alone(least: str, lag: str, *, bounded: bool = True) -> str:
-    """Describe what is wrong with `min-replicas-to-write` and `min-replicas-max-lag`, or return an empty string.
+def writes_alone(min_replicas: str, max_lag: str, *, bounded: bool = True) -> str:
+    """Return a message if these min-replicas settings let an isolated master confirm writes, or else an empty string.
 
-    An empty value is unknown. If `bounded`, a lag beyond the promised time is wrong too.
+    The arguments are the values of `min-replicas-to-write` and `min-replicas-max-lag`, and are empty if unknown. If
+    `bounded`, a lag above the promised 15 seconds is reported too.
     """
-    is_disabled = "0" in (least, lag)
-    is_too_slow = bounded and lag.isdigit() and int(lag) > CUT_OFF_S
+    is_disabled = "0" in (min_replicas, max_lag)
+    is_too_slow = bounded and max_lag.isdigit() and int(max_lag) > CUT_OFF_S
     if not is_disabled and not is_too_slow:
         return ""
-    settings = {"min-replicas-to-write": least, "min-replicas-max-lag": lag}
+    settings = {"min-replicas-to-write": min_replicas, "min-replicas-max-lag": max_lag}
     known = ", ".join(f"{name} {value}" for name, value in settings.items() if value)
     return f"the master confirms writes without any replica ({known})"
 
 
-def detect_writes_alone(least: str, lag: str, at_start: Configuration | None, *, bounded: bool) -> list[Finding]:
-    """Check a running master as `writes_alone` does, and then the configuration with which it starts."""
-    if text := writes_alone(least, lag, bounded=bounded):
+def detect_writes_alone(
+    min_replicas: str, max_lag: str, at_start: Configuration | None, *, bounded: bool
+) -> list[Finding]:
+    """Return a finding if the master's live or startup settings let it confirm writes without any replica.
+
+    If `bounded`, a `min-replicas-max-lag` above the promised 15 seconds is reported too.
+    """
+    if text := writes_alone(min_replicas, max_lag, bounded=bounded):
         return [WRITES_ALONE.found(text)]
     if at_start and at_start.stated("min-replicas-to-write", "0") == "0":
         return [WRITES_ALONE.found(f"after a restart {writes_alone('0', '')}")]
@@ -276,12 +289,14 @@ def detect_writes_alone(least: str, lag: str, at_start: Configuration | None, *,
 
 
 def detect_writes_alone_in_manifests(configuration: Configuration) -> Iterator[Finding]:
-    """Check the manifests of a server that something fails over."""
+    """Yield a finding if the manifests let a master confirm writes without any replica."""
     has_default = configuration.leaves_default("min-(replicas|slaves)-to-write")
-    min_replicas = configuration.stated("min-replicas-to-write") or ("0" if has_default else "")
+    min_replicas = configuration.stated("min-replicas-to-write")
+    if not min_replicas and has_default:
+        min_replicas = "0"
     if text := writes_alone(min_replicas, configuration.stated("min-replicas-max-lag")):
-        was_read = not has_default or configuration.is_exact
-        yield as_guess(WRITES_ALONE.found(text), unless=was_read)
+        is_certain = not has_default or configuration.is_exact
+        yield as_guess(WRITES_ALONE.found(text), unless=is_certain)
 
 
 def detect_refusals_without_replica(attempts: Sequence[Attempt], since: float) -> list[Finding]:
@@ -298,7 +313,8 @@ def detect_refusals_without_replica(attempts: Sequence[Attempt], since: float) -
     return [WAITS_FOR_REPLICA.found(message)]
 
 
-def _require_replica(servers: Servers, _finding: Finding) -> list[Change]:
+def _enable_min_replicas(servers: Servers, _finding: Finding) -> list[Change]:
+    """Return the changes that make a master reject writes while it has no replica."""
     if servers.workload.size < 3:  # after a failover, the only other server would be down
         return [Change(f"Run three servers or more first. {WRITES_ALONE.fix}")]
     settings = {"min-replicas-to-write": "1"}
@@ -313,7 +329,7 @@ def _require_replica(servers: Servers, _finding: Finding) -> list[Change]:
 
 QUORUM = Rule(
     "redis-sentinel-quorum",
-    summary="the quorum needs all Sentinels, or more",
+    summary="the quorum cannot be reached if one Sentinel is down, or at all",
     fix="Run three Sentinels or more, with a quorum below their number.",
 )
 DEAD_MEMBERS = Rule(
@@ -328,12 +344,12 @@ DEAD_MEMBERS = Rule(
 SEVERAL_MASTERS = Rule(
     "redis-several-masters",
     summary="a failover has left more than one master",
-    fix="If this lasts, a person must choose one master, normally the one that the Sentinels name, and make the "
+    fix="If this lasts, a person must choose one master, normally the one that the Sentinels report, and make the "
     "others its replicas with REPLICAOF. That erases their data, so first save what only they have. Look for "
     "the cause in the logs of the Sentinels and of any operator, which may have interfered with the failover.",
     explains=(),
 )
-_TAKEOVER_S = 30.0  # what RD-102 and RD-103 promise
+_FAILOVER_LIMIT_S = 30.0  # what RD-102 and RD-103 promise
 _DOWN_AFTER_MS = 5000
 
 
@@ -345,13 +361,13 @@ def check_sentinel_manifests(sentinels: DeclaredWorkload, configuration: Configu
 
 
 def _detect_weak_quorum(sentinels: DeclaredWorkload, quorum: int) -> Iterator[Finding]:
-    """Check that enough Sentinels remain to elect a master when one of them or a node is lost."""
+    """Yield a finding if too few Sentinels would remain to elect a master after the loss of one Sentinel or node."""
     needed = max(quorum, sentinels.size // 2 + 1)  # the quorum declares the master down, and a majority elects another
     if needed > sentinels.size:
         text = f"the quorum of {quorum} cannot be reached by {sentinels.size} Sentinels"
         yield QUORUM.found(text, ("RD-102", "RD-103", "RD-106"))
     elif needed == sentinels.size:
-        text = f"all {sentinels.size} Sentinels are needed: without one of them no other master is chosen"
+        text = f"all {sentinels.size} Sentinels are needed for a failover: if one is down, no new master is elected"
         yield QUORUM.found(text, ("RD-106",))
     else:
         yield from general.detect_crowded_node(sentinels, sentinels.size - needed, ("RD-106",))
@@ -366,12 +382,13 @@ def detect_dead_members(view: CacheView, entry: RedisSection) -> list[Finding]:
         return []
     connected = len(view.master.followers) if view.master else 0
     replicas = max(entry.least - 1, len(view.servers) - 1, connected)
-    with_dead_peers, with_dead_replicas = [], []
+    with_dead_peers: list[str] = []
+    with_dead_replicas: list[str] = []
     for sentinel in view.watchers:
         sentinels = max(entry.sentinel.least, len(view.watchers), sentinel.usable_sentinels)
         if sentinel.others + 1 > sentinels:
             with_dead_peers.append(f"{sentinel.pod.name} counts {sentinel.others + 1} instead of {sentinels}")
-        # Dead replicas hold up the living ones only if they can take every slot of parallel-syncs.
+        # Dead replicas delay the live ones only if they can take every slot of parallel-syncs.
         if sentinel.followers - replicas >= sentinel.parallel_syncs:
             with_dead_replicas.append(f"{sentinel.pod.name} counts {sentinel.followers} instead of {replicas}")
     problems = []
@@ -390,21 +407,25 @@ def detect_several_masters(view: CacheView) -> list[Finding]:
     if not view.watchers or len(masters) <= 1:
         return []
     chosen = view.master.pod.name if view.master else "none of them"
-    return [SEVERAL_MASTERS.found(f"the fault has left {len(masters)} masters, and most Sentinels name {chosen}")]
+    text = f"the fault has left {len(masters)} masters, and most Sentinels report {chosen} as the master"
+    return [SEVERAL_MASTERS.found(text)]
 
 
 def detect_slow_failover(down_after_s: float) -> list[Finding]:
-    """Return a finding if the Sentinels notice a silent master too late for the promised failover."""
-    if down_after_s < _TAKEOVER_S:
+    """Return a finding if the Sentinels detect an unresponsive master too late for the promised failover time."""
+    if down_after_s < _FAILOVER_LIMIT_S:
         return []
-    text = f"a silent master is missed after {int(down_after_s)} s only (down-after-milliseconds)"
+    text = f"the Sentinels take {int(down_after_s)} s to detect an unresponsive master (down-after-milliseconds)"
     return [general.SLOW_FAILOVER.found(text, ("RD-102", "RD-103"))]
 
 
 def _lower_down_after(sentinels: Servers, finding: Finding) -> list[Change]:
+    """Return the changes that lower the Sentinels' `down-after-milliseconds` to 5 s, or none if it is that
+    low already.
+    """
     if 0 < sentinels.configuration.silent_ms <= _DOWN_AFTER_MS:
         return []
-    text = f"Let every Sentinel give up on a silent master after 5 s (`down-after-milliseconds {_DOWN_AFTER_MS}`)."
+    text = f"Make every Sentinel detect an unresponsive master after 5 s (`down-after-milliseconds {_DOWN_AFTER_MS}`)."
     master = sentinels.configuration.master
     if not master:
         return [change_in_words(sentinels.workload, finding.rule, text)]
@@ -417,16 +438,16 @@ def _lower_down_after(sentinels: Servers, finding: Finding) -> list[Change]:
 
 NO_SECOND_COPY = Rule(
     "redis-no-second-copy",
-    summary="outside the cluster: neither a replica in sync nor a working append-only file",
-    fix="At its provider, choose a plan with a replica and automatic failover, or with an append-only file.",
+    summary="an external Redis has neither a replica in sync nor a working append-only file",
+    fix="At your provider, choose a plan with a replica and automatic failover, or with an append-only file.",
     stops=Stops.PRIMARY,
 )
 
 
 def detect_no_second_copy(address: str, info: Info, promises: PromiseIds) -> list[Finding]:
-    """Check a server that has no replica in sync."""
+    """Return a finding if a server that has no replica in sync also lacks a working append-only file."""
     if info.get("aof_enabled") != "1":
-        text = f"{address} has neither a replica in sync nor an append-only file: its data goes with the server"
+        text = f"{address} has neither a replica in sync nor an append-only file: if the server fails, data is lost"
     elif info.get("aof_last_write_status", "ok") != "ok":
         text = f"{address} has no replica, and cannot write its append-only file"
     else:
@@ -438,20 +459,20 @@ def detect_no_second_copy(address: str, info: Info, promises: PromiseIds) -> lis
 
 
 def fixes_for_servers(workload: DeclaredWorkload, server: Json, port: int) -> Changes:
-    """Return the fixes that change the servers."""
+    """Map each rule that is fixed on the Redis servers to the function that builds its changes."""
     servers = Servers(workload, server, port)
     return {
         NO_AOF: partial(_enable_aof, servers),
         AOF_OFF_AT_START: partial(_enable_aof, servers),
-        WRITES_ALONE: partial(_require_replica, servers),
+        WRITES_ALONE: partial(_enable_min_replicas, servers),
     }
 
 
-def fixes_for_sentinels(workload: DeclaredWorkload, watcher: Json, port: int) -> Changes:
-    """Return the fixes that change the Sentinels. `watcher` is their container."""
-    return {general.SLOW_FAILOVER: partial(_lower_down_after, Servers(workload, watcher, port, sentinel=True))}
+def fixes_for_sentinels(workload: DeclaredWorkload, container: Json, port: int) -> Changes:
+    """Map each rule that is fixed on the Sentinels to the function that builds its changes."""
+    return {general.SLOW_FAILOVER: partial(_lower_down_after, Servers(workload, container, port, sentinel=True))}
 
 
 def data_of(workload: DeclaredWorkload, server: Json, port: int) -> Data:
-    """Return how the data is saved and restored around the fixes that bring a new volume."""
+    """Return the scripts that save the data before a fix adds a new, empty volume, and restore it afterwards."""
     return Servers(workload, server, port).data(need_volume=(NO_AOF, AOF_OFF_AT_START))

@@ -1,4 +1,4 @@
-"""What a profile says of a Redis and its Sentinels."""
+"""The profile's sections for a Redis and its Sentinels."""
 
 from __future__ import annotations
 
@@ -10,41 +10,45 @@ from holdfast.profiles.tls import ClientTls, switched
 from holdfast.profiles.values import Credential
 from holdfast.profiles.ways import WaysSection
 
-SENTINELS = "Sentinels"  # in `writes_to`: no Service can have this name
+SENTINELS = "Sentinels"  # a keyword in `writes_to`; it is not a valid Service name, so it cannot clash with one
 
 
 class SentinelSection(Server):
-    """The Sentinels that watch a Redis and name its master. Beside each server, they have the servers' workload."""
+    """The Sentinels that monitor a Redis. If they run in the servers' pods, give the servers' workload here too."""
 
-    speaks, by_pod = "resp", True
+    speaks = "resp"
+    by_pod = True
 
     port: int = Field(26379, ge=0, le=65535)
     """the port of every Sentinel"""
     master: str = "mymaster"
-    """the name by which the Sentinels know the master; left out, the only one that they watch will do, too"""
+    """the name under which the Sentinels monitor the master; optional if they monitor only one"""
     quorum: int = Field(0, ge=0)
-    """how many of them were agreed to be needed to call the master lost; 0: as many as they are set to"""
+    """the expected quorum: how many Sentinels must agree that the master is down; 0 accepts any value"""
     password: Credential = ""
-    """<secret>/<key> of the password of the Sentinels, or env:<VARIABLE>; empty: they want none"""
+    """the Sentinels' password, as <secret>/<key> or env:<VARIABLE>; empty if they require none"""
     user: str = ""
-    """their ACL user; empty: `default`"""
+    """the ACL user for the Sentinels; empty means `default`"""
     tls: ClientTls | None = None
-    """TLS to the Sentinels"""
+    """TLS settings for connections to the Sentinels"""
 
-    _is_a_switch = field_validator("tls", mode="before")(switched)
+    _accept_boolean = field_validator("tls", mode="before")(switched)
 
 
 class ClusterSection(Section):
-    """Cluster mode; `true` will do where every shard has a replica."""
+    """Settings for Redis Cluster. `cluster: true` is enough if every shard has a replica."""
 
     shards: int = Field(0, ge=0)
-    """the number of masters; as many as there are servers: none has a replica, and nothing fails over"""
+    """the number of masters; if it equals the number of servers, there are no replicas and no failover"""
 
 
 class RedisSection(WaysSection):
     """A Redis or a Valkey. Without `sentinel`, `cluster` or `failover_by`, no failover is promised."""
 
-    noun, speaks, by_pod, spread = CACHE, "resp", True, False
+    noun = CACHE
+    speaks = "resp"
+    by_pod = True
+    spread = False
     companion_keys = {"sentinel": "watcher"}
     asked = (SENTINELS,)
     outside_keys = ("password", "user", "key_prefix", "tls")
@@ -52,58 +56,70 @@ class RedisSection(WaysSection):
     port: int = Field(6379, ge=0, le=65535)
     """the port of every server"""
     password: Credential = ""
-    """<secret>/<key> of its password, or env:<VARIABLE> of the server's container; empty: it wants none"""
+    """the password, as <secret>/<key> or as env:<VARIABLE> of the server's container; empty if none is required"""
     user: str = ""
-    """the ACL user; empty: `default`"""
+    """the ACL user; empty means `default`"""
     key_prefix: str = Field("hf:", pattern=r"^[\w:./-]{1,64}$")
-    """the beginning of the suite's keys, which an ACL user must be allowed"""
+    """the prefix of holdfast's test keys; the ACL user must have access to it"""
     tls: ClientTls | None = None
-    """TLS to the servers"""
+    """TLS settings for connections to the servers"""
     sentinel: SentinelSection | None = None
-    """its Sentinels"""
+    """the Sentinels that monitor this Redis"""
     cluster: ClusterSection | None = None
-    """Cluster mode, in which the servers fail themselves over"""
+    """Cluster mode, in which the servers handle failover themselves"""
     failover_by: str = ""
     """the name of an operator that promotes a replica, and points the Service for writes at it"""
     writes_to: str | list[str] = ""
-    """every way by which applications write, each of which is measured: a Service, also a proxy's, as `<name>` or
-    `<name>:<port>`; <pod>.<Service>; `Sentinels`, for asking them. Empty: they ask the Sentinels or the cluster, or
-    else take the first `service`"""
+    """the endpoints through which applications write; each is measured. An endpoint is a Service (also of a proxy) as
+    `<name>` or `<name>:<port>`, a pod as <pod>.<Service>, or `Sentinels` to look the master up there. If empty,
+    holdfast asks the Sentinels or the cluster for the master, or else uses the first `service`"""
 
-    _are_switches = field_validator("tls", "cluster", mode="before")(switched)
+    _accept_booleans = field_validator("tls", "cluster", mode="before")(switched)
 
     @model_validator(mode="after")
-    def _has_one_way(self) -> RedisSection:
+    def _validate_failover_settings(self) -> RedisSection:
+        """Reject an entry with several failover mechanisms, or with write endpoints that do not suit its mechanism."""
         if sum(map(bool, (self.sentinel, self.cluster, self.failover_by))) > 1:
-            raise ValueError("name only one of sentinel, cluster, failover_by")
+            raise ValueError("set only one of sentinel, cluster, failover_by")
         if self.cluster and self.writes_to:
-            raise ValueError("in Cluster mode programs ask the servers where a key belongs: leave out writes_to")
+            raise ValueError("remove writes_to: in Cluster mode, clients ask the servers which of them owns a key")
         if not self.sentinel and self.way(SENTINELS) in self.ways:
-            raise ValueError("writes_to names the Sentinels: say where they are (sentinel)")
+            raise ValueError("writes_to includes Sentinels, so add a `sentinel` section that says where they run")
         if self.failover_by and not self.way_in:
-            raise ValueError("name the Service that its operator points at the master (service)")
+            raise ValueError("with failover_by, set `service` to the Service that the operator points at the master")
         return self
 
     @property
     def unproven_recovery(self) -> str:
-        """Sentinel has recovered in the set-ups and a published chart, Cluster mode only through a start script."""
+        """The failover mechanism, if it is not known to recover from the loss of all pods, or else an empty string.
+
+        Sentinel has recovered in the example setups and in a published chart. Cluster mode has done so only with the
+        help of a startup script.
+        """
         if self.cluster:
             return "Redis Cluster, whose members must find each other at new addresses"
         return f"failover by {self.failover_by}" if self.failover_by else ""
 
     @property
     def failover(self) -> object:
+        """A truthy value if failover is automatic: by Sentinel, by an operator, or in Cluster mode with replicas."""
         return self.sentinel or self.failover_by or (self.cluster and self.least > max(self.cluster.shards, 1))
 
     @property
     def usual_way(self) -> str:
-        return SENTINELS if self.sentinel else "" if self.cluster else super().usual_way
+        """The write endpoint that applies if `writes_to` is not set. It is empty in Cluster mode."""
+        if self.sentinel:
+            return SENTINELS
+        if self.cluster:
+            return ""
+        return super().usual_way
 
     @property
     def asks_for_master(self) -> bool:
-        """Whether a writer learns the master's address from the Sentinels or the servers."""
+        """Whether a write probe looks the master's address up from the Sentinels or the servers."""
         return not self.ways or self.way(SENTINELS) in self.ways
 
     @property
     def way_in(self) -> str:
-        return next((way.name for way in self.ways if way.port), "")
+        """The name of the first write endpoint that is a Service or pod, or an empty string if there is none."""
+        return next((endpoint.name for endpoint in self.ways if endpoint.port), "")

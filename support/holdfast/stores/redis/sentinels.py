@@ -1,4 +1,4 @@
-"""The Sentinels of a Redis: what each knows of the master, and how one is taken away."""
+"""Queries the Sentinels of a Redis, and builds the fault that stops one of them."""
 
 from __future__ import annotations
 
@@ -25,132 +25,173 @@ from holdfast.stores.redis.answering import Answering, facts_of, pairs_of
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.view import SentinelView
 
-_ANNOUNCED = re.compile(r"^slave\d+:ip=([^,]+)", re.MULTILINE)  # a replica in its master's INFO
+_REPLICA_HOST = re.compile(r"^slave\d+:ip=([^,]+)", re.MULTILINE)  # a replica in its master's INFO
 _LOG_LINES = 200
 
 
 class OtherMaster(RespError):
-    """A Sentinel does not watch the master that others do. The text names both."""
+    """Raised if a Sentinel does not monitor the same master name as the others. The message gives both names."""
 
 
 class Sentinels(Answering):
-    """The Sentinels of a Redis, which itself checks that they agree."""
+    """The workload of a Redis's Sentinels. Whether they agree with each other is checked by `Redis`."""
 
     entry: SentinelSection
     keys = "sentinel."
-    _only = ""  # the name of the only master that most of them watch, where the profile names none
+    _detected_master_name = ""  # if the profile gives no master name: the only one that most Sentinels monitor
 
     @cached_property
     def login(self) -> Mapping[str, Any]:
-        """Charts hand the Sentinels the servers' password whether or not they demand it."""
+        """The login settings, with the password marked as optional.
+
+        Helm charts give the Sentinels the servers' password whether or not the Sentinels require it.
+        """
         return {**super().login, "optional": True}
 
     @property
     def master(self) -> str:
-        """The name by which they know the master."""
-        return self._only or self.entry.master
+        """The name under which the Sentinels monitor the master, such as "mymaster"."""
+        return self._detected_master_name or self.entry.master
 
     def data_folders(self, pod: Pod) -> list[str]:
-        """The folder of the configuration file, which a Sentinel rewrites."""
+        """Return the directory of the Sentinel's configuration file, where it stores its state. Empty if it has no
+        file.
+        """
         file = facts_of(self.ask(pod.ip, ["INFO", "server"])[0]).get("config_file", "").strip()
         return [file.rpartition("/")[0]] if file else []
 
     def views(self) -> list[SentinelView]:
-        pods, name = [pod for pod in self.pods() if not pod.leaving], self.master
-        found = [self._view(pod) for pod in pods]
-        return found if name == self.master else [self._view(pod) for pod in pods]  # some were asked by another name
+        """Query the state of every Sentinel whose pod is not terminating."""
+        pods = [pod for pod in self.pods() if not pod.leaving]
+        master_name = self.master
+        views = [self._query_sentinel(pod) for pod in pods]
+        if self.master != master_name:  # the real name was only just detected, so some queries used the wrong one
+            views = [self._query_sentinel(pod) for pod in pods]
+        return views
 
     def down_after(self) -> float:
-        """The live down-after-milliseconds of the first that answers, in seconds."""
+        """Return the `down-after-milliseconds` of the first Sentinel that responds, converted to seconds."""
         for pod in self.ready_pods():
             with contextlib.suppress(ObserverError, OtherMaster):
-                return float(self._of_master(pod)[0]["down-after-milliseconds"]) / 1000  # it is in milliseconds
-        raise Unknown("no Sentinel is ready to tell its settings")
+                master_state, _ = self._query_master_state(pod)
+                return float(master_state["down-after-milliseconds"]) / 1000
+        raise Unknown("no Sentinel is ready and responding, so down-after-milliseconds cannot be read")
 
     def one_stopped(self, seconds: float) -> tuple[Fault, Pod]:
-        """Its process is frozen where a scale-down would take a server along, or would be undone."""
-        system, cache = self.system, self.system.cache
+        """Return a fault that stops one Sentinel for `seconds`, and the pod that it hits.
+
+        The fault scales the Sentinels down. If that would also stop a server, or be undone by an operator, it freezes
+        the Sentinel's process instead.
+        """
+        system = self.system
+        cache = system.cache
         if _can_be_scaled(system.cluster, system.namespace, cast(RedisSection, cache.entry)):
             return super().one_stopped(seconds)
         master = cache.leading_pod()
-        if (pod := next((one for one in reversed(self.ready_pods()) if one.uid != master.uid), None)) is None:
-            raise Unknown("no Sentinel is ready outside the pod of the master")
-        by_shell = why_no_agent(system.cluster, system.profile)
-        if by_shell and (why := unstoppable(system.cluster, self.place(pod), self.processes)):
-            raise Skipped(f"a Sentinel cannot be stopped alone: {why}")
+        pod = next((candidate for candidate in reversed(self.ready_pods()) if candidate.uid != master.uid), None)
+        if pod is None:
+            raise Unknown("there is no Sentinel to stop, because none is ready outside the master's pod")
+        lacks_node_agent = why_no_agent(system.cluster, system.profile)
+        if lacks_node_agent and (reason := unstoppable(system.cluster, self.place(pod), self.processes)):
+            raise Skipped(f"a single Sentinel cannot be stopped: {reason}")
         return self.frozen([pod], seconds), pod
 
-    def _of_master(self, pod: Pod) -> tuple[dict[str, str], dict[str, str]]:
-        """What it says of the master, and of itself."""
+    def _query_master_state(self, pod: Pod) -> tuple[dict[str, str], dict[str, str]]:
+        """Return the fields of a Sentinel's replies to SENTINEL MASTER and to INFO.
+
+        If the profile gives no master name and the default is wrong, detect the name and try again. Raise OtherMaster
+        if other Sentinels monitor the master but this one does not.
+        """
         try:
-            master, own = self.ask(pod.ip, ["SENTINEL", "MASTER", self.master], ["INFO", "sentinel"])
+            master, info = self.ask(pod.ip, ["SENTINEL", "MASTER", self.master], ["INFO", "sentinel"])
         except RespError as error:
             if "No such master" not in str(error):
                 raise
-            watched = self._watched()
-            if "master" not in self.entry.model_fields_set and self._adopt(list(watched.values())):
-                return self._of_master(pod)
-            if pod.name not in watched or not any(self.master in names for names in watched.values()):
+            monitored = self._list_monitored_masters()
+            if "master" not in self.entry.model_fields_set and self._adopt_master_name(list(monitored.values())):
+                return self._query_master_state(pod)
+            if pod.name not in monitored or not any(self.master in names for names in monitored.values()):
                 raise
-            raise OtherMaster(f"watches {', '.join(watched[pod.name]) or 'no master'}, not {self.master}") from error
-        return pairs_of(master), facts_of(own)
+            other_names = ", ".join(monitored[pod.name]) or "no master"
+            raise OtherMaster(f"monitors {other_names} instead of {self.master}") from error
+        return pairs_of(master), facts_of(info)
 
-    def _watched(self) -> dict[str, list[str]]:
-        """Each that answers -> the names of its masters."""
-        found = {}
-        for pod in (one for one in self.pods() if one.ip and not one.leaving):
-            with contextlib.suppress(ObserverError, RespError):
-                found[pod.name] = [pairs_of(one)["name"] for one in self.ask(pod.ip, ["SENTINEL", "MASTERS"])[0]]
-        return found
+    def _list_monitored_masters(self) -> dict[str, list[str]]:
+        """Return the names of the masters that each responding Sentinel monitors, by pod name."""
+        monitored: dict[str, list[str]] = {}
+        for pod in self.pods():
+            if pod.ip and not pod.leaving:
+                with contextlib.suppress(ObserverError, RespError):
+                    masters = self.ask(pod.ip, ["SENTINEL", "MASTERS"])[0]
+                    monitored[pod.name] = [pairs_of(master)["name"] for master in masters]
+        return monitored
 
-    def _adopt(self, watched: list[list[str]]) -> bool:
-        """Takes the name that most watch as their only one, if these are more than watch the present one."""
-        for name, number in Counter(names[0] for names in watched if len(names) == 1).most_common(1):
-            if number > sum(self.master in names for names in watched):
-                self._only = name
+    def _adopt_master_name(self, names_per_sentinel: list[list[str]]) -> bool:
+        """Switch to the master name that most Sentinels monitor as their only one, and return whether the name changed.
+
+        The current name stays if at least as many Sentinels monitor it.
+        """
+        for name, count in Counter(names[0] for names in names_per_sentinel if len(names) == 1).most_common(1):
+            if count > sum(self.master in names for names in names_per_sentinel):
+                self._detected_master_name = name
                 return True
         return False
 
-    def _view(self, pod: Pod) -> SentinelView:
+    def _query_sentinel(self, pod: Pod) -> SentinelView:
+        """Query what one Sentinel knows about the master, the replicas and its peers. On failure, the result holds the
+        error.
+        """
         try:
-            facts, own = self._of_master(pod)
-            followers, quorum_reply = int(facts.get("num-slaves", 0)), self._check_quorum(pod)
-            unresolved = () if followers else self._unresolved(pod)
+            master_state, info = self._query_master_state(pod)
+            replica_count = int(master_state.get("num-slaves", 0))
+            quorum_reply = self._check_quorum(pod)
+            unresolved = () if replica_count else self._find_unresolved_replica_hosts(pod)
         except OtherMaster as error:
             return SentinelView(pod, "", 0, 0, 0, False, False, (), str(error))
         except (ObserverError, RespError) as error:
             return SentinelView(pod, "", 0, 0, 0, False, False, (), self.why_silent(pod.name, pod.ip, error))
-        misses = not {"s_down", "disconnected"}.isdisjoint(facts.get("flags", "").split(","))
+        flags = master_state.get("flags", "").split(",")
+        master_unreachable = "s_down" in flags or "disconnected" in flags
         usable = re.search(r"(\d+) usable", quorum_reply)
         return SentinelView(
             pod=pod,
-            master=facts.get("ip", ""),
-            followers=followers,
-            others=int(facts.get("num-other-sentinels", 0)),
-            quorum=int(facts.get("quorum", 0)),
+            master=master_state.get("ip", ""),
+            followers=replica_count,
+            others=int(master_state.get("num-other-sentinels", 0)),
+            quorum=int(master_state.get("quorum", 0)),
             quorum_ok=quorum_reply.startswith("OK"),
-            tilted=own.get("sentinel_tilt", "0") != "0",
+            tilted=info.get("sentinel_tilt", "0") != "0",
             unresolved=unresolved,
-            reconfiguring=facts.get("failover-state") == "reconf_slaves",
-            misses_master=misses,
-            port=facts.get("port", ""),
-            process="" if misses else facts.get("runid", ""),
-            was_reset=misses and not followers and self._was_reset(pod),  # only a master could tell it of replicas
-            parallel_syncs=int(facts.get("parallel-syncs", 1)),
+            reconfiguring=master_state.get("failover-state") == "reconf_slaves",
+            misses_master=master_unreachable,
+            port=master_state.get("port", ""),
+            process="" if master_unreachable else master_state.get("runid", ""),
+            # After a reset, a Sentinel can rediscover the replicas only through the master.
+            was_reset=master_unreachable and not replica_count and self._was_reset(pod),
+            parallel_syncs=int(master_state.get("parallel-syncs", 1)),
             usable_sentinels=int(usable[1]) if usable else 0,
         )
 
-    def _unresolved(self, pod: Pod) -> list[str]:
-        """By the last INFO that it has from its master, which outlasts the master."""
-        asked = (["SENTINEL", "CONFIG", "GET", "resolve-hostnames"], ["SENTINEL", "INFO-CACHE", self.master])
+    def _find_unresolved_replica_hosts(self, pod: Pod) -> list[str]:
+        """Return the replicas' host names that this Sentinel cannot use, because it has `resolve-hostnames no`.
+
+        They come from the Sentinel's cached copy of the master's INFO, which remains available if the master is down.
+        """
+        commands = (["SENTINEL", "CONFIG", "GET", "resolve-hostnames"], ["SENTINEL", "INFO-CACHE", self.master])
         try:
-            setting, (_, ((_, info), *_)) = self.ask(pod.ip, *asked)
-        except (RespError, ValueError):  # before Redis 6.2, or forbidden; it would only name a cause
+            setting, info_cache = self.ask(pod.ip, *commands)
+            _master_name, cached_replies = info_cache
+            (_age, info), *_ = cached_replies  # the master's comes first
+        except (
+            RespError,
+            ValueError,
+        ):  # forbidden, or older than Redis 6.2; the result only helps to explain a failure
             return []
-        hosts = _ANNOUNCED.findall(str(info)) if pairs_of(setting).get("resolve-hostnames") == "no" else []
+        hosts = _REPLICA_HOST.findall(str(info)) if pairs_of(setting).get("resolve-hostnames") == "no" else []
         return [host for host in hosts if not is_address(host)]
 
     def _was_reset(self, pod: Pod) -> bool:
+        """Return whether the Sentinel's recent log shows a SENTINEL RESET, with no replica discovered since."""
         try:
             log = self.system.cluster.logs(self.system.namespace, pod.name, self.entry.container, tail=_LOG_LINES)
         except ApiError:
@@ -159,34 +200,42 @@ class Sentinels(Answering):
         return bool(reset) and "+slave " not in since
 
     def _check_quorum(self, pod: Pod) -> str:
+        """Return the Sentinel's reply to CKQUORUM, or an empty string if it cannot reach a quorum."""
         try:
             return str(self.ask(pod.ip, ["SENTINEL", "CKQUORUM", self.master])[0])
         except RespError as error:
             if error.code == "NOPERM":
                 raise
-            return ""  # CKQUORUM answers with an error when there is no quorum
+            return ""  # CKQUORUM replies with an error when there is no quorum
 
 
 def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> bool:
-    """Whether the Sentinels are one StatefulSet that has no server, and that no operator scales back."""
+    """Return whether the Sentinels can be scaled down: they have one StatefulSet to themselves, and no operator owns
+    it.
+    """
     entry = redis.sentinel
-    if entry is None or not entry.statefulset or entry.names[1:] or entry.name in redis.names:
+    if entry is None or not entry.statefulset or len(entry.names) > 1 or entry.name in redis.names:
         return False
     try:
         return not objects_of(cluster, namespace, entry)[0]["metadata"].get("ownerReferences")
-    except NotFound:  # a difference, which the scenario reports
+    except NotFound:  # the scenario reports that the cluster differs from the profile
         return True
 
 
 def why_none_can_stop(cluster: Cluster, profile: Profile) -> str:
-    """Why no Sentinel can be taken away without a server; empty when one can."""
-    home = profile.cluster.namespace
+    """Return why no Sentinel can be stopped without also stopping a Redis server, or an empty string if one can."""
+    namespace = profile.cluster.namespace
     if not why_no_agent(cluster, profile):
         return ""
     for redis in profile.section(CACHE).values():
-        if (entry := getattr(redis, "sentinel", None)) and not _can_be_scaled(cluster, home, redis):
-            ready = [body["metadata"]["name"] for body in instances(cluster, home, entry) if is_ready(body)]
-            place = Place(home, next(iter(ready), ""), entry.container, entry.port)
-            if why := profile.lacking("exec") or (ready and unstoppable(cluster, place, [Processes.APPLICATION])):
-                return f"a Sentinel cannot be stopped alone: {why}"
+        entry = getattr(redis, "sentinel", None)
+        if not entry or _can_be_scaled(cluster, namespace, redis):
+            continue
+        ready_pods = [pod["metadata"]["name"] for pod in instances(cluster, namespace, entry) if is_ready(pod)]
+        reason = profile.lacking("exec")
+        if not reason and ready_pods:
+            place = Place(namespace, ready_pods[0], entry.container, entry.port)
+            reason = unstoppable(cluster, place, [Processes.APPLICATION])
+        if reason:
+            return f"a single Sentinel cannot be stopped: {reason}"
     return ""

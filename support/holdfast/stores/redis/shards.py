@@ -1,4 +1,4 @@
-"""Cluster mode. The suite's keys lie in one slot, so the shard that has it is hit, measured and read back."""
+"""Support for Redis Cluster. All test keys hash to one slot, so faults and checks target the shard that owns it."""
 
 from __future__ import annotations
 
@@ -8,59 +8,82 @@ from dataclasses import dataclass
 
 from holdfast.stores.redis.view import CacheView, Server
 
-TAG = "{hf}"  # the hash tag of the suite's keys
+TAG = "{hf}"  # the hash tag of holdfast's test keys
 SLOT = binascii.crc_hqx(TAG[1:-1].encode(), 0) % 16384
 
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """One line of CLUSTER NODES."""
+    """A Redis Cluster node, parsed from one line of CLUSTER NODES."""
 
     id: str
     flags: Sequence[str]
-    master: str  # the id of the one that it replicates
-    slots: tuple[tuple[int, int], ...]  # first and last of each range
+    master: str  # the id of the node that it replicates
+    slots: tuple[tuple[int, int], ...]  # the first and last slot of each range
 
     @property
     def has_slot(self) -> bool:
+        """Whether this node owns the hash slot of holdfast's test keys."""
         return any(first <= SLOT <= last for first, last in self.slots)
 
 
 def nodes_in(text: str) -> list[Node]:
-    found = []
-    for words in map(str.split, text.strip().splitlines()):
-        ranges = [word.split("-") for word in words[8:] if not word.startswith("[")]  # not those that are migrating
-        found.append(
-            Node(words[0], words[2].split(","), words[3], tuple((int(one[0]), int(one[-1])) for one in ranges))
-        )
-    return found
+    """Parse a CLUSTER NODES reply."""
+    nodes: list[Node] = []
+    for line in text.strip().splitlines():
+        fields = line.split()
+        ranges = [field.split("-") for field in fields[8:] if not field.startswith("[")]  # skip migrating slots
+        slots = tuple((int(bounds[0]), int(bounds[-1])) for bounds in ranges)
+        nodes.append(Node(fields[0], fields[2].split(","), fields[3], slots))
+    return nodes
 
 
-def view_of(servers: Sequence[Server], before: frozenset[str], *, fails_over: bool) -> CacheView:
-    """The suite's shard, with what is wrong anywhere in the cluster. `before`: its members when last seen."""
-    known = {one.pod.name: nodes_in(one.nodes) for one in servers if not one.error}
-    own = {name: next(node for node in nodes if "myself" in node.flags) for name, nodes in known.items()}
-    owners = {node.id for nodes in known.values() for node in nodes if node.has_slot}
-    inside = {name for name, node in own.items() if {node.id, node.master} & owners} | (before - own.keys())
-    shard = [one for one in servers if one.pod.name in inside]
-    named = [name for name, node in own.items() if {node.id} == owners]
-    disputes = [f"{one.pod.name} {one.error}" for one in servers if one.error and one.pod.name not in inside]
-    disputes += [f"{one.pod.name} has cluster_state:{one.state}" for one in servers if one.state not in ("", "ok")]
-    if len({frozenset((node.id, node.slots) for node in nodes if node.slots) for nodes in known.values()}) > 1:
-        disputes.append("the servers do not agree on which of them has which slots")
-    gaps = _gaps(servers, own, fails_over=fails_over)
-    replicas = max(len(inside) - 1, 0)
-    return CacheView(shard, [], 0, next(iter(named), ""), disputes, gaps, replicas)
+def view_of(servers: Sequence[Server], previous_members: frozenset[str], *, fails_over: bool) -> CacheView:
+    """Return the state of the shard that holds the test keys, together with the problems of the whole Redis Cluster.
+
+    `previous_members` names the shard's pods at the last check. They still count as members while they do not respond.
+    """
+    node_by_pod: dict[str, Node] = {}
+    slot_owners: set[str] = set()  # more than one if the servers disagree
+    slot_maps: set[frozenset[object]] = set()
+    for server in servers:
+        if server.error:
+            continue
+        nodes = nodes_in(server.nodes)
+        node_by_pod[server.pod.name] = next(node for node in nodes if "myself" in node.flags)
+        slot_owners.update(node.id for node in nodes if node.has_slot)
+        slot_maps.add(frozenset((node.id, node.slots) for node in nodes if node.slots))
+
+    members = {name for name, node in node_by_pod.items() if node.id in slot_owners or node.master in slot_owners}
+    members.update(previous_members - node_by_pod.keys())
+    shard = [server for server in servers if server.pod.name in members]
+    master_name = next((name for name, node in node_by_pod.items() if slot_owners == {node.id}), "")
+
+    other_servers = [server for server in servers if server.pod.name not in members]
+    disputes = [f"{server.pod.name} {server.error}" for server in other_servers if server.error]
+    for server in servers:
+        if server.state not in ("", "ok"):
+            disputes.append(f"{server.pod.name} has cluster_state:{server.state}")
+    if len(slot_maps) > 1:
+        disputes.append("the servers disagree about which of them owns which hash slots")
+    replication_problems = _find_replication_problems(servers, node_by_pod, fails_over=fails_over)
+    replicas = max(len(members) - 1, 0)
+    return CacheView(shard, [], 0, master_name, disputes, replication_problems, replicas)
 
 
-def _gaps(servers: Sequence[Server], own: Mapping[str, Node], *, fails_over: bool) -> list[str]:
-    found = []
-    for one in (one for one in servers if one.pod.name in own):
-        name, slots = one.pod.name, own[one.pod.name].slots
-        if one.role == "slave" and one.link != "up":
-            found.append(f"{name} has lost its master")
-        elif one.role == "master" and not slots:
-            found.append(f"{name} has no slots and replicates no master")
-        elif one.role == "master" and fails_over and not one.online:
-            found.append(f"the shard of {name} has no online replica")
-    return found
+def _find_replication_problems(
+    servers: Sequence[Server], node_by_pod: Mapping[str, Node], *, fails_over: bool
+) -> list[str]:
+    """Describe disconnected replicas, masters without slots and, if failover is expected, shards without a replica."""
+    problems: list[str] = []
+    for server in servers:
+        name = server.pod.name
+        if name not in node_by_pod:
+            continue
+        if server.role == "slave" and server.link != "up":
+            problems.append(f"{name} has no link to its master")
+        elif server.role == "master" and not node_by_pod[name].slots:
+            problems.append(f"{name} has no slots and replicates no master")
+        elif server.role == "master" and fails_over and not server.online:
+            problems.append(f"the shard of {name} has no online replica")
+    return problems

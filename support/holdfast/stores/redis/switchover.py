@@ -16,22 +16,23 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.observer.observer import RespError
 
-_SUITABLE_S = 45.0  # seconds; a Sentinel sends INFO to a replica every 10 s, and after a restart some replies are stale
+_PROMOTABLE_TIMEOUT_S = 45.0  # a Sentinel polls each replica every 10 s, and after a restart some replies are stale
 
 
 @dataclass(slots=True)
 class SentinelFailover(NothingToRevert):
-    """The Sentinel in `place` is asked to promote another server."""
+    """A fault that asks the Sentinel at `place` to promote a replica."""
 
     place: Place
-    master: str  # the name that Sentinels know it by
-    ask: Callable[[Sequence[str]], Any]  # a command to this Sentinel; raises RespError when it refuses
+    master: str  # the name under which the Sentinels monitor the master
+    ask: Callable[[Sequence[str]], Any]  # sends a command to this Sentinel; raises RespError for an error reply
     kind: str = field(default="cache-master-move", init=False)
-    why: str = field(default="every server may be master", init=False)
-    _before: str = field(default="", init=False)
+    why: str = field(default="any server may be the master", init=False)
+    _old_master: str = field(default="", init=False)
 
     @property
     def target(self) -> str:
+        """A description of what the fault hits, for records and messages."""
         return f"cache master of {self.master}"
 
     @property
@@ -39,37 +40,48 @@ class SentinelFailover(NothingToRevert):
         return self.place.namespace
 
     def rights(self) -> Sequence[Permission]:
+        """Return no RBAC permissions, because the fault only sends Sentinel commands."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
-        """The Sentinel names a master, and knows a replica that could be one."""
+        """Wait until the Sentinel knows a replica that it can promote. Record and describe the current master."""
         del cluster
 
-        def look(_: Deadline) -> bool:
+        def has_promotable_replica(_: Deadline) -> bool:
             return any(map(_is_suitable, self.ask(["SENTINEL", "REPLICAS", self.master])))
 
-        seen(look, equal_to(True), _SUITABLE_S, f"The Sentinel {self.place} must know a replica that it could promote")
-        self._before = self._named()
-        return f"{self._before} is master"
+        seen(
+            has_promotable_replica,
+            equal_to(True),
+            _PROMOTABLE_TIMEOUT_S,
+            f"The Sentinel {self.place} must know a replica that it could promote",
+        )
+        self._old_master = self._query_master_host()
+        return f"{self._old_master} is master"
 
     def inject(self, cluster: Cluster) -> None:
+        """Send SENTINEL FAILOVER. Raise FaultFailed if the Sentinel rejects it."""
         del cluster
         try:
             self.ask(["SENTINEL", "FAILOVER", self.master])
-        except RespError as refused:
-            raise FaultFailed(f"the Sentinel refused to move the master: {refused}") from refused
+        except RespError as error:
+            raise FaultFailed(f"the Sentinel rejected the request for a failover: {error}") from error
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until the Sentinel reports a new master, and return a description of the change."""
         del cluster
-        another = not_(equal_to(self._before))
-        found = seen(lambda _: self._named(), another, within, "Another cache server must be master")
-        return f"{found} is master instead of {self._before}"
+        has_changed = not_(equal_to(self._old_master))
+        new_master = seen(
+            lambda _: self._query_master_host(), has_changed, within, "Another cache server must be master"
+        )
+        return f"{new_master} is master instead of {self._old_master}"
 
-    def _named(self) -> str:
+    def _query_master_host(self) -> str:
+        """Return the host that the Sentinel currently reports as the master."""
         return str(self.ask(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.master])[0])
 
 
-def _is_suitable(told: Sequence[str]) -> bool:
-    """Whether a replica is up and linked to its master, as a Sentinel requires for promotion."""
-    facts = dict(zip(told[::2], told[1::2], strict=False))
-    return (facts.get("flags"), facts.get("master-link-status")) == ("slave", "ok")
+def _is_suitable(replica_entry: Sequence[str]) -> bool:
+    """Return whether an entry of SENTINEL REPLICAS can be promoted: the replica is up and linked to its master."""
+    fields = dict(zip(replica_entry[::2], replica_entry[1::2], strict=False))
+    return (fields.get("flags"), fields.get("master-link-status")) == ("slave", "ok")

@@ -1,4 +1,4 @@
-"""The faults that only a Redis has, by the features' wording."""
+"""Maps the phrases in feature files to the faults that are specific to Redis."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ from holdfast.scenario.injection.hits import Hit, Whom, store, store_with_compan
 from holdfast.scenario.injection.victim import KILLED_WITHOUT_WARNING, Victim, remember, strike
 from holdfast.stores.redis import durability, outage, roles
 
-_SERVERS, _WITH_SENTINELS = store(CACHE), store_with_companions(CACHE)
+_SERVERS = store(CACHE)
+_WITH_SENTINELS = store_with_companions(CACHE)
 _REPLICA_LOST = remember(roles.lose_first_follower).hitting(
     Hit(means.SWITCHOVER, Whom.PRIMARY, _WITH_SENTINELS, only="it is the first pod"),  # a Sentinel is asked to do it
     Hit(means.KILL, Whom.REPLICA, _SERVERS),

@@ -1,39 +1,39 @@
-"""The view of a Redis's servers and Sentinels at one moment, and what is wrong with it."""
+"""A snapshot of a Redis's servers and Sentinels, and the checks that find problems in it."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from holdfast.base.explanation import distinct_complaints
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.scenario.platform.workloads import Pod
 
-_HIGHEST_LAG_S = 1  # seconds since a replica was last heard of
+_MAX_LAG_S = 1  # the time since a replica's last acknowledgement
 
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """One cache server and what it says of itself."""
+    """The role and replication state that one Redis server reports."""
 
     pod: Pod
-    role: str  # master, slave, or empty when it did not answer
-    followers: Sequence[str]  # one text per replica, such as state=online,lag=0
-    link: str  # of a replica to its master: up or down
+    role: str  # "master", "slave", or empty if the server did not respond
+    followers: Sequence[str]  # one INFO line per replica, such as "state=online,lag=0"
+    link: str  # a replica's master_link_status: "up" or "down"
     error: str = ""
     process: str = ""  # its run_id
-    state: str = ""  # in Cluster mode: cluster_state, and what CLUSTER NODES says
-    nodes: str = ""
+    state: str = ""  # in Cluster mode: its cluster_state
+    nodes: str = ""  # in Cluster mode: its reply to CLUSTER NODES
 
     @property
     def online(self) -> list[str]:
-        """Its replicas that are up to date."""
-        return [text for text in self.followers if "state=online" in text and _lag(text) <= _HIGHEST_LAG_S]
+        """The INFO lines of this server's replicas that are online and lag by at most one second."""
+        return [text for text in self.followers if "state=online" in text and _parse_lag(text) <= _MAX_LAG_S]
 
 
 @dataclass(frozen=True, slots=True)
 class SentinelView:
-    """One Sentinel and what it knows of the master."""
+    """What one Sentinel reports about the master, the replicas and the other Sentinels."""
 
     pod: Pod
     master: str  # host name or address of the master
@@ -42,155 +42,209 @@ class SentinelView:
     quorum: int
     quorum_ok: bool
     tilted: bool  # in TILT mode: its clock jumped or it was stopped, and it takes no action for a while
-    # Host names under which its master lists replicas, while it is set to resolve none; asked if it knows no replica.
+    # The replicas' host names that it cannot use because of `resolve-hostnames no`. Only read if it knows no replica.
     unresolved: Sequence[str]
     error: str = ""
     reconfiguring: bool = False  # it has promoted a server, and is still reconfiguring the replicas
-    misses_master: bool = False  # it cannot reach the master either
+    misses_master: bool = False  # it cannot reach the master
     port: str = ""  # of the master
     process: str = ""  # the run_id that it has found at the master's address
     was_reset: bool = False  # its log has +reset-master, and no replica since
     parallel_syncs: int = 1
-    usable_sentinels: int = 0  # by CKQUORUM, itself included; 0 without a quorum
+    usable_sentinels: int = 0  # according to CKQUORUM, including itself; 0 without a quorum
 
     def names(self, server: Server) -> bool:
-        """Also by an announced address, such as that of a Service for each pod."""
+        """Return whether this Sentinel reports `server` as the master.
+
+        The `run_id` is compared too, because a server may announce another address, such as that of a per-pod Service.
+        """
         return names_pod(self.master, server.pod) or bool(self.process and self.process == server.process)
 
 
 class SentinelViews(list[SentinelView]):
-    """Prints the master that each Sentinel names."""
+    """A list of Sentinel states that prints as the master which each Sentinel reports."""
 
     def __str__(self) -> str:
-        return ", ".join(f"{watcher.pod.name} names {watcher.master or 'nobody'}" for watcher in self)
+        return ", ".join(f"{sentinel.pod.name} reports {sentinel.master or 'no master'}" for sentinel in self)
 
 
 @dataclass(frozen=True, slots=True)
 class CacheView:
-    """Servers and Sentinels at one moment. In Cluster mode the servers are those of one shard."""
+    """The state of all servers and Sentinels at one moment. In Cluster mode, it lists only the servers of
+    one shard.
+    """
 
     servers: Sequence[Server]
     watchers: Sequence[SentinelView]
-    promised_quorum: int  # 0: as many as the Sentinels are set to
-    named: str | None = None  # without Sentinels: the server to which writes go, or nothing
-    disputes: Sequence[str] = ()  # those that the way in or the other shards show
-    gaps: Sequence[str] = ()
-    replicas: int | None = None  # how many the master must have, where the profile cannot say
+    promised_quorum: int  # 0 accepts whatever quorum the Sentinels have
+    named: str | None = None  # the pod that receives writes, or empty if there is none; None with Sentinels
+    disputes: Sequence[str] = ()  # problems with the write endpoint or with other shards
+    gaps: Sequence[str] = ()  # replication problems in any shard
+    replicas: int | None = None  # how many replicas the master must have, if the profile cannot say
 
     @property
     def master(self) -> Server | None:
-        """The server that writes go to, or that most Sentinels name, if it has the master role; else None."""
+        """The server that has the master role and also receives the writes or is reported by most Sentinels, if any."""
         for server in self.servers:
-            named = [watcher for watcher in self.watchers if watcher.names(server)]
-            if server.role == "master" and (self.named == server.pod.name or len(named) * 2 > len(self.watchers)):
+            votes = sum(sentinel.names(server) for sentinel in self.watchers)
+            if server.role == "master" and (self.named == server.pod.name or votes * 2 > len(self.watchers)):
                 return server
         return None
 
     def __str__(self) -> str:
-        roles = ", ".join(f"{server.pod.name} {server.role or 'silent'}" for server in self.servers)
+        roles = ", ".join(f"{server.pod.name} {server.role or 'unresponsive'}" for server in self.servers)
         if self.named is not None:
             return f"{roles}; writes go to {self.named or 'no server'}"
-        return f"{roles}; Sentinels name {', '.join(sorted({watcher.master or 'nobody' for watcher in self.watchers}))}"
+        masters = ", ".join(sorted({sentinel.master or "no master" for sentinel in self.watchers}))
+        return f"{roles}; Sentinels report {masters}"
 
 
-def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
+def agrees_on_one_master(replica_count: int, sentinel_count: int) -> ComplaintMatcher[CacheView]:
+    """Match a healthy Redis: one master with this many online replicas, and this many Sentinels that agree on it."""
+
     def complaints(view: CacheView) -> list[str]:
-        several = sum(one.role == "master" for one in view.servers) > 1  # then every gap only follows from that
-        return [*([] if several else gaps_in(view, followers, watchers)), *disputes_in(view)]
+        if sum(server.role == "master" for server in view.servers) > 1:
+            return disputes_in(view)  # any missing replica is only a consequence of that
+        return [*gaps_in(view, replica_count, sentinel_count), *disputes_in(view)]
 
-    named = f"{followers} online replicas, named by {watchers} Sentinels that know each other"
-    return without_complaints(f"one master with {named if watchers else 'all its replicas online'}", complaints)
+    if sentinel_count:
+        expected = f"{replica_count} online replicas, confirmed by {sentinel_count} Sentinels that know each other"
+    else:
+        expected = "all its replicas online"
+    return without_complaints(f"one master with {expected}", complaints)
 
 
 def disputes_in(view: CacheView) -> list[str]:
-    """Why it is not certain that exactly one server is the master."""
+    """Return every reason to doubt that exactly one server is the master, such as an unresponsive member."""
     masters = [server.pod.name for server in view.servers if server.role == "master"]
-    everybody: list[Server | SentinelView] = [*view.servers, *view.watchers]
-    found = [*(f"{one.pod.name} {one.error}" for one in everybody if one.error), *view.disputes]
+    members: list[Server | SentinelView] = [*view.servers, *view.watchers]
+    problems = [f"{member.pod.name} {member.error}" for member in members if member.error]
+    problems.extend(view.disputes)
     if len(masters) != 1:
-        found.append(f"{len(masters)} servers take themselves for the master: {', '.join(masters) or 'none'}")
+        problems.append(f"{len(masters)} servers claim to be the master: {', '.join(masters) or 'none'}")
     elif view.master is None:
-        but = _whom_they_name(view) if view.named is None else f"writes go to {view.named or 'no server'}"
-        found.append(f"{masters[0]} takes itself for the master, but {but}")
-    answers = [one for one in view.watchers if not one.error]
-    meant = {next((its.pod.name for its in view.servers if one.names(its)), one.master) for one in answers}
-    if view.named is None and len(meant) != 1:
-        found.append(f"the Sentinels name {' and '.join(sorted({one.master for one in answers})) or 'nobody'}")
-    return found
+        problems.append(f"{masters[0]} claims to be the master, but {_why_master_is_unconfirmed(view)}")
+
+    responding = [sentinel for sentinel in view.watchers if not sentinel.error]
+    reported: set[str] = set()
+    for sentinel in responding:  # different addresses may refer to the same pod
+        reported.add(next((server.pod.name for server in view.servers if sentinel.names(server)), sentinel.master))
+    if view.named is None and len(reported) != 1:
+        problems.append(describe_reported_masters(sentinel.master for sentinel in responding))
+    return problems
 
 
-def _whom_they_name(view: CacheView) -> str:
-    """Where there is one master, and no majority of the Sentinels names it."""
+def describe_reported_masters(hosts: Iterable[str]) -> str:
+    """Return a message that lists the distinct hosts which the Sentinels report as the master."""
+    names = " and ".join(sorted(set(hosts))) or "no server"
+    return f"the Sentinels name {names} as the master"
+
+
+def _why_master_is_unconfirmed(view: CacheView) -> str:
+    """Explain why the only server with the master role is not backed by the write endpoint or by most Sentinels."""
+    if view.named is not None:
+        return f"writes go to {view.named or 'no server'}"
     master = next(server for server in view.servers if server.role == "master")
-    answers = [one for one in view.watchers if not one.error]
-    if others := sorted({one.master for one in answers if not one.names(master)}):
-        return f"the Sentinels name another: {', '.join(others)}"
-    return f"only {len(answers)} of {len(view.watchers)} Sentinels name it"
+    responding = [sentinel for sentinel in view.watchers if not sentinel.error]
+    if other_hosts := sorted({sentinel.master for sentinel in responding if not sentinel.names(master)}):
+        return f"the Sentinels report a different master: {', '.join(other_hosts)}"
+    return f"only {len(responding)} of {len(view.watchers)} Sentinels confirm that"
 
 
-def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
-    """What is missing for another server to take over: a replica, a Sentinel, or what one knows of the others."""
-    followers = followers if view.replicas is None else view.replicas
-    found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} Sentinels instead of {watchers}"]
-    found += view.gaps
-    too_few = any(one.quorum > max(watchers, len(view.watchers)) for one in view.watchers)  # even when all are there
-    found += [*sentinels_without_replicas(view.watchers), *map(Final if too_few else str, alone(view.watchers))]
-    for watcher in view.watchers:
-        name = watcher.pod.name
-        if watcher.error:
-            continue  # reported among the disputes
-        # A Sentinel never forgets an address: it may know more than there are.
-        if not _is_blind(watcher) and watcher.followers < followers:
-            found.append(f"{name} knows {watcher.followers} replicas instead of {followers}")
-        if watcher.reconfiguring and watcher.followers > followers:
-            found.append(f"{name} has not ended its failover, and knows {watcher.followers} replicas of {followers}")
-        if watcher.others < watchers - 1:
-            found.append(f"{name} knows {watcher.others} other Sentinels instead of {watchers - 1}")
-        if watcher.quorum_ok and watcher.quorum != (view.promised_quorum or watcher.quorum):
-            found.append(f"{name} has no quorum as promised (needs {watcher.quorum}, promised {view.promised_quorum})")
-        found += [f"{name} is in TILT mode"] if watcher.tilted else []
+def gaps_in(view: CacheView, replica_count: int, sentinel_count: int) -> list[str]:
+    """Describe what could prevent a failover: missing replicas or Sentinels, or Sentinels that are not ready for one.
+
+    The two counts are the numbers that the profile expects.
+    """
+    if view.replicas is not None:
+        replica_count = view.replicas
+    problems: list[str] = []
+    if len(view.watchers) != sentinel_count:
+        problems.append(f"found {len(view.watchers)} Sentinels instead of {sentinel_count}")
+    problems.extend(view.gaps)
+    problems.extend(sentinels_without_replicas(view.watchers))
+    # If the quorum exceeds the number of all Sentinels, there is no point in waiting.
+    is_permanent = any(sentinel.quorum > max(sentinel_count, len(view.watchers)) for sentinel in view.watchers)
+    for problem in alone(view.watchers):
+        problems.append(Final(problem) if is_permanent else problem)
+    for sentinel in view.watchers:
+        if not sentinel.error:  # `disputes_in` reports the errors
+            problems.extend(_check_sentinel(sentinel, replica_count, sentinel_count, view.promised_quorum))
     if view.master is None:
-        return found
-    if len(online := view.master.online) != followers:
-        found.append(f"{view.master.pod.name} has {len(online)} online replicas instead of {followers}")
-    found += [f"{one.pod.name} has lost its master" for one in view.servers if one.role == "slave" and one.link != "up"]
-    return distinct_complaints(found)
+        return problems
+    online = len(view.master.online)
+    if online != replica_count:
+        problems.append(f"{view.master.pod.name} has {online} online replicas instead of {replica_count}")
+    for server in view.servers:
+        if server.role == "slave" and server.link != "up":
+            problems.append(f"{server.pod.name} has no link to its master")
+    return distinct_complaints(problems)
 
 
-def alone(watchers: Sequence[SentinelView]) -> list[str]:
-    """Sentinels that cannot reach a quorum, and so cannot fail over."""
+def _check_sentinel(sentinel: SentinelView, replica_count: int, sentinel_count: int, expected_quorum: int) -> list[str]:
+    """Describe a Sentinel's problems: undiscovered members, an unfinished failover, a wrong quorum, or TILT mode."""
+    name = sentinel.pod.name
+    problems: list[str] = []
+    # A Sentinel never forgets an address, so it may know more members than exist.
+    if not _knows_no_replicas(sentinel) and sentinel.followers < replica_count:
+        problems.append(f"{name} knows {sentinel.followers} replicas instead of {replica_count}")
+    if sentinel.reconfiguring and sentinel.followers > replica_count:
+        problems.append(
+            f"{name} has not finished its failover, and knows {sentinel.followers} replicas instead of {replica_count}"
+        )
+    if sentinel.others < sentinel_count - 1:
+        problems.append(f"{name} knows {sentinel.others} other Sentinels instead of {sentinel_count - 1}")
+    if sentinel.quorum_ok and expected_quorum and sentinel.quorum != expected_quorum:
+        problems.append(f"{name} is set to a quorum of {sentinel.quorum}, but the profile expects {expected_quorum}")
+    if sentinel.tilted:
+        problems.append(f"{name} is in TILT mode")
+    return problems
+
+
+def alone(sentinels: Sequence[SentinelView]) -> list[str]:
+    """Return a message for each Sentinel that cannot reach a quorum, and so cannot start a failover."""
     return [
-        f"{one.pod.name} has no quorum: {one.quorum} must agree, and so many cannot be reached"
-        for one in watchers
-        if not (one.quorum_ok or one.error)
+        f"{sentinel.pod.name} has no quorum: {sentinel.quorum} must agree, but too few Sentinels are reachable"
+        for sentinel in sentinels
+        if not (sentinel.quorum_ok or sentinel.error)
     ]
 
 
-def sentinels_without_replicas(watchers: Sequence[SentinelView]) -> list[str]:
-    """Sentinels that know no replica cannot fail over; with the cause, if they show it themselves."""
-    if not (blind := [watcher for watcher in watchers if _is_blind(watcher)]):
+def sentinels_without_replicas(sentinels: Sequence[SentinelView]) -> list[str]:
+    """Return a message if any Sentinel knows no replica that it could promote, with the cause if that is known."""
+    affected = [sentinel for sentinel in sentinels if _knows_no_replicas(sentinel)]
+    if not affected:
         return []
-    everybody = len(blind) == sum(not watcher.error for watcher in watchers)
-    told = "Sentinels know 0 replicas" + ("" if everybody else f" on {', '.join(one.pod.name for one in blind)}")
-    if names := sorted({name for watcher in blind for name in watcher.unresolved}):
-        return [f"{told}: announced host names are not resolved ({', '.join(names)}; resolve-hostnames no)"]
-    if reset := [watcher.pod.name for watcher in blind if watcher.was_reset]:
-        return [f"{told}: +reset-master (SENTINEL RESET) is in the log of {', '.join(reset)}, and no replica since"]
-    return [told]
+    message = "Sentinels know 0 replicas"
+    if len(affected) != sum(not sentinel.error for sentinel in sentinels):
+        message += " on " + ", ".join(sentinel.pod.name for sentinel in affected)
+    unresolved: set[str] = set()
+    for sentinel in affected:
+        unresolved.update(sentinel.unresolved)
+    if unresolved:
+        hosts = ", ".join(sorted(unresolved))
+        return [f"{message}: announced host names are not resolved ({hosts}; resolve-hostnames no)"]
+    if reset_pods := ", ".join(sentinel.pod.name for sentinel in affected if sentinel.was_reset):
+        return [f"{message}: the log of {reset_pods} shows +reset-master (SENTINEL RESET), and no replica found since"]
+    return [message]
 
 
-def can_never_agree(watchers: Sequence[SentinelView]) -> bool:
-    """Whether their own settings keep the Sentinels from ever replacing a master, however long one waits."""
-    return any(one.quorum > len(watchers) or one.unresolved for one in watchers)
+def can_never_agree(sentinels: Sequence[SentinelView]) -> bool:
+    """Return whether the Sentinels' settings rule out any failover: too high a quorum, or unresolved host names."""
+    return any(sentinel.quorum > len(sentinels) or sentinel.unresolved for sentinel in sentinels)
 
 
-def _is_blind(watcher: SentinelView) -> bool:
-    return not watcher.error and watcher.followers == 0
+def _knows_no_replicas(sentinel: SentinelView) -> bool:
+    """Return whether the Sentinel responded, and has discovered no replica."""
+    return not sentinel.error and sentinel.followers == 0
 
 
 def names_pod(host: str, pod: Pod) -> bool:
+    """Return whether `host` is the pod's IP address or one of its DNS names."""
     return host == pod.ip or host.split(".")[0] == pod.name
 
 
-def _lag(text: str) -> int:
-    return int(dict(part.split("=", 1) for part in text.split(",") if "=" in part).get("lag", 0))
+def _parse_lag(replica_line: str) -> int:
+    """Return the lag in seconds from a replica's line in INFO, or 0 if the line has none."""
+    fields = dict(part.split("=", 1) for part in replica_line.split(",") if "=" in part)
+    return int(fields.get("lag", 0))

@@ -1,4 +1,7 @@
-"""holdfast's own writers to a Redis: where it fails over, the ledger takes only writes that a replica has."""
+"""Starts the Redis write probes, and reads their keys back.
+
+If Redis has automatic failover, a write counts as confirmed only once a replica has acknowledged it.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import CACHE, Traffic, new_ledger
-from holdfast.stores.redis import keys as own_keys
+from holdfast.stores.redis import keys as test_keys
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.answering import Answering
 from holdfast.stores.redis.cluster import Redis, redis_of
@@ -33,15 +36,21 @@ from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare
 
 PROBE = f"{__package__}.probe"
-_BESIDE = "beside"  # the name of a probe
-_RATE = 20.0  # steady writes per second, on each way
-_SERVERS = Way("servers")  # where the profile names no way in
+_NODE_LOCAL_PROBE = "beside"  # the name of the probe that runs on the master's node
+_RATE = 20.0  # writes per second on each endpoint, outside of faults
+_FALLBACK_ENDPOINT = Way("servers")  # used if the profile has no write endpoint
 
 
 class CacheWriters(WayWriters):
-    """Writers to a Redis. An accepted SET is a success, but it counts for the ledger only once a replica has it."""
+    """The running write probes of a Redis.
+
+    An accepted SET shows that Redis is available, but it has to survive a failover only once a replica has it.
+    """
 
     def warm_up(self, within: float) -> None:
+        """Wait until enough writes have succeeded and been replicated. Raise Unknown if Redis's memory is
+        nearly full.
+        """
         try:
             super().warm_up(within)
             self.fill_ledger(-inf, within)
@@ -49,19 +58,23 @@ class CacheWriters(WayWriters):
             self._require_free_memory()
 
     def settle(self, since: float, within: float, spent: Callable[[], bool] = lambda: False) -> None:
+        """Wait until writes succeed steadily after the time `since`. Raise Unknown if Redis's memory is nearly full.
+
+        The wait ends after `within` seconds, or earlier if `spent` returns True.
+        """
         self._require_free_memory()
         super().settle(since, within, spent)
         self._require_free_memory()
 
     def _require_free_memory(self) -> None:
         """Raise Unknown if a writer has stopped in order not to fill the server's memory."""
-        if any(attempt.status == NO_ROOM for attempt in self.attempts(*self.endpoint_probes, _BESIDE)):
-            headline = "holdfast has stopped writing, since the cache's memory was about to be full"
-            remedy = "Raise its `maxmemory`, or lower most_per_second in the profile."
+        if any(attempt.status == NO_ROOM for attempt in self.attempts(*self.endpoint_probes, _NODE_LOCAL_PROBE)):
+            headline = "holdfast stopped writing, because the cache's memory was nearly full"
+            remedy = "Raise the cache's `maxmemory`, or lower `most_per_second` in the profile."
             raise Unknown(Explanation(headline, remedies=[remedy]))
 
     def fill_ledger(self, since: float, within: float) -> None:
-        """Wait until enough writes since that moment have reached a replica."""
+        """Wait up to `within` seconds until enough writes that started after `since` have reached a replica."""
 
         def count_replicated() -> int:
             attempts = self.run.attempts(self.leading)
@@ -72,91 +85,111 @@ class CacheWriters(WayWriters):
 
 
 def write_copied(system: Installation) -> Traffic:
-    """Starts a writer on each way by which programs find the master."""
-    ledger, redis = new_ledger(system), redis_of(system)
-    view = redis.view()  # which tells at once if the suite is kept out
+    """Start a write probe on each endpoint through which applications reach the master, and register the clean-up."""
+    ledger = new_ledger(system)
+    redis = redis_of(system)
+    view = redis.view()  # raises at once if holdfast is denied access
     redis.demand_own_ways(view.servers)
     if redis.entry.user and view.master:
         redis.demand_rights(view.master.pod)
-    places = {way: _place(redis, view, way) for way in redis.entry.ways or [_SERVERS]}
-    settings = {**redis.login, **_keys(redis), "waits": bool(redis.entry.failover)}
+    targets = {
+        endpoint: _target_settings(redis, view, endpoint) for endpoint in redis.entry.ways or [_FALLBACK_ENDPOINT]
+    }
+    settings = {**redis.login, **_key_settings(redis), "waits": bool(redis.entry.failover)}
 
-    def probe(way: Way, name: str, rate: float) -> StoreProbe:
-        return StoreProbe(PROBE, name, rate, ledger, settings | places[way])
+    def build_probe(endpoint: Way, name: str, rate: float) -> StoreProbe:
+        return StoreProbe(PROBE, name, rate, ledger, settings | targets[endpoint])
 
-    noted = redis.note_keys()
-    writers = CacheWriters.start(redis, list(places), probe, ledger=ledger, leading=CACHE, rate=_RATE * len(places))
-    probes = (*writers.writers, _BESIDE)
-    # Registered before their end is, so that it runs after that, and after the cache has recovered.
+    leftover_record = redis.note_keys()
+    writers = CacheWriters.start(
+        redis, list(targets), build_probe, ledger=ledger, leading=CACHE, rate=_RATE * len(targets)
+    )
+    probe_names = (*writers.writers, _NODE_LOCAL_PROBE)
+    # Clean-ups run in reverse order, so this one runs after the probes have stopped and the cache has recovered.
     system.clean_up(
         "remove the keys of the writers",
-        lambda: remove(redis, [_key(redis, ledger, one) for one in writers.attempts(*probes)], noted),
+        lambda: remove(
+            redis, [_attempt_key(redis, ledger, attempt) for attempt in writers.attempts(*probe_names)], leftover_record
+        ),
     )
     return writers
 
 
-def remove(redis: Redis, keys: Sequence[str], noted: Share) -> None:
-    """Where that fails they expire by themselves, so it changes no verdict."""
-    own_keys.clean_up(partial(redis.remove, keys), redis.name, redis.key(f"{redis.system.run}-"), noted)
+def remove(redis: Redis, keys: Sequence[str], leftover_record: Share) -> None:
+    """Delete these test keys. A failure changes no verdict, because the keys expire by themselves."""
+    test_keys.clean_up(partial(redis.remove, keys), redis.name, redis.key(f"{redis.system.run}-"), leftover_record)
 
 
-def _keys(redis: Redis) -> dict[str, Any]:
+def _key_settings(redis: Redis) -> dict[str, Any]:
+    """Return the probe settings for the key prefix, and for how many bytes of memory to leave free."""
     return {"prefix": redis.key(""), "reserve": 0 if redis.system.profile.allow.data_loss else RESERVE}
 
 
-def _key(redis: Redis, ledger: str, attempt: Attempt) -> str:
-    return own_keys.key_of(redis.key(""), ledger, attempt)
+def _attempt_key(redis: Redis, ledger: str, attempt: Attempt) -> str:
+    """Return the Redis key that a write attempt used."""
+    return test_keys.key_of(redis.key(""), ledger, attempt)
 
 
 def write_beside(redis: Redis, traffic: Traffic, master: Pod) -> str:
-    """Start a writer on the master's node, and return its name.
+    """Start a write probe on the master's node that stays connected to it, and return the probe's name.
 
-    Like most programs, it does not wait for a replica. Its writes are not in the ledger.
+    Like most applications, it does not wait for a replica. Its writes are not checked for loss.
     """
     host = with_port(master.ip, redis.entry.port)
     rate = redis.system.capped(_RATE)
-    settings = {**redis.login, "host": host, **_keys(redis), "waits": False, "keeps": True}
-    probe = StoreProbe(PROBE, _BESIDE, rate, traffic.ledger, settings)
+    settings = {**redis.login, "host": host, **_key_settings(redis), "waits": False, "keeps": True}
+    probe = StoreProbe(PROBE, _NODE_LOCAL_PROBE, rate, traffic.ledger, settings)
     traffic.specification = replace(
-        traffic.specification, titles={**traffic.specification.titles, _BESIDE: "writes on its node"}
+        traffic.specification, titles={**traffic.specification.titles, _NODE_LOCAL_PROBE: "writes on its node"}
     )
     traffic.running_probes.extra_runs.append(
         redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node)
     )
-    return _BESIDE
+    return _NODE_LOCAL_PROBE
 
 
-def _place(redis: Redis, view: CacheView, way: Way) -> dict[str, Any]:
-    if way.port:
-        return {"host": with_port(f"{way.name}.{redis.system.namespace}", way.port)}
+def _target_settings(redis: Redis, view: CacheView, endpoint: Way) -> dict[str, Any]:
+    """Return the probe settings that say how to find the master: a fixed host, or a Sentinel or Cluster lookup."""
+    if endpoint.port:
+        return {"host": with_port(f"{endpoint.name}.{redis.system.namespace}", endpoint.port)}
     if redis.entry.cluster:
-        return {**_asked(redis), "slot": shards.SLOT}
+        return {**_lookup_settings(redis), "slot": shards.SLOT}
     if redis.entry.sentinel:
-        return {**_asked(redis.sentinels), "master": redis.sentinels.master, "watcher_login": redis.sentinels.login}
+        return {
+            **_lookup_settings(redis.sentinels),
+            "master": redis.sentinels.master,
+            "watcher_login": redis.sentinels.login,
+        }
     if view.master is None:
         raise Unknown(f"the cache has no master: {view}")
     return {"host": with_port(view.master.pod.ip, redis.entry.port)}
 
 
-def _asked(workload: Answering) -> dict[str, list[str]]:
-    """Its pods, and the Services by which their successors are found."""
-    if not (pods := [with_port(pod.ip, workload.entry.port) for pod in workload.ready_pods()]):
-        raise Unknown(f"no pod of {the(workload.name)} is ready to name the master")
+def _lookup_settings(workload: Answering) -> dict[str, list[str]]:
+    """Return the probe settings that say where to ask for the master's address.
+
+    They list the workload's ready pods, and its Services in case those pods are replaced.
+    """
+    pods = [with_port(pod.ip, workload.entry.port) for pod in workload.ready_pods()]
+    if not pods:
+        raise Unknown(f"no pod of {the(workload.name)} is ready, so the master's address cannot be looked up")
     return {"watchers": pods, "services": services_of(workload)}
 
 
 def services_of(workload: Answering) -> list[str]:
-    """<name>:<port> of each Service that leads to the port of its pods."""
-    system, found = workload.system, []
+    """Return `<name>.<namespace>:<port>` for each Service that routes to the workload's port."""
+    system = workload.system
+    addresses: list[str] = []
     for service in system.addresses.in_front_of(workload.name):
         with contextlib.suppress(NotFound):
-            ports = [one.port for one in system.addresses.arrivals(service) if one.target == workload.entry.port]
-            found += [f"{service}.{system.namespace}:{port}" for port in ports[:1]]
-    return found
+            ports = [route.port for route in system.addresses.arrivals(service) if route.target == workload.entry.port]
+            if ports:
+                addresses.append(f"{service}.{system.namespace}:{ports[0]}")
+    return addresses
 
 
 def read_at(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
-    """Compare the writes of every endpoint with the keys that this pod has."""
+    """Compare the writes of every endpoint with the keys that this pod has. `place` names the pod in the verdict."""
     traffic = incident.traffic
     attempts: list[Attempt] = []
     for probe in traffic.endpoint_probes:
@@ -166,4 +199,5 @@ def read_at(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
 
 
 def stored(redis: Redis, pod: Pod, ledger: str, attempts: Sequence[Attempt]) -> list[StoredRow]:
-    return own_keys.read(partial(redis.ask_server, pod), redis.key(""), ledger, attempts)
+    """Read the keys of these write attempts from one server, and return a row for each key that exists."""
+    return test_keys.read(partial(redis.ask_server, pod), redis.key(""), ledger, attempts)
