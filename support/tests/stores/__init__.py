@@ -1,1 +1,1 @@
-"""Tests against real PostgreSQL and Redis servers. A package, so that its conftest hides no other."""
+"""Tests of the stores, many against real servers. This is a package so that its conftest does not shadow another."""

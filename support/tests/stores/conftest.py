@@ -1,4 +1,4 @@
-"""The servers that the tests of this folder use. Each test takes back what it changes in a shared one."""
+"""Fixtures that start real servers. A test must undo whatever it changes in a shared server."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from support.tests.stores.redis_lab import Servers, lab
 @pytest.fixture(scope="session")
 @marks_tests("servers")
 def members() -> Iterator[Members]:
-    """A primary and its synchronous replica."""
-    with running() as made:
+    """Start a PostgreSQL primary and its synchronous replica, shared by the whole session."""
+    with running() as postgres:
         for member in (0, 1):
-            made.configure("fsync", "on", member)
-        yield made
+            postgres.configure("fsync", "on", member)
+        yield postgres
 
 
 @pytest.fixture
 def servers(tmp_path: Path) -> Iterator[Servers]:
-    """Room for Redis servers of the test's own."""
-    with lab(tmp_path) as made:
-        yield made
+    """Provide a launcher for Redis servers, and kill whatever it has started after the test."""
+    with lab(tmp_path) as launcher:
+        yield launcher

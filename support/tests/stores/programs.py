@@ -1,4 +1,4 @@
-"""Where the tests with the mark `stores` get their servers. One that is missing fails the test; nothing is skipped."""
+"""Finds the server programs for tests marked `stores`. A missing program fails the test instead of skipping it."""
 
 from __future__ import annotations
 
@@ -13,13 +13,16 @@ from holdfast.base.progress import Steps
 from holdfast.programs import conda
 from holdfast_lab.embedded.system_images import packages_of
 
-WITHOUT_SETUP = {"mysql": ("mysql-server>=8.4,<8.5",)}  # the others are those of the set-up of their name
+WITHOUT_SETUP = {"mysql": ("mysql-server>=8.4,<8.5",)}  # other servers use the packages of the setup with their name
 
 
 def from_conda(name: str) -> Path:
-    """The `bin` of this server from conda-forge, fetched at its first use; or `$HOLDFAST_TEST_SERVERS/<name>/bin`."""
-    if own := os.environ.get("HOLDFAST_TEST_SERVERS"):
-        return Path(own, name, "bin")
+    """Return a server's `bin` directory, and install the server from conda-forge on first use.
+
+    If `HOLDFAST_TEST_SERVERS` is set, return `$HOLDFAST_TEST_SERVERS/<name>/bin` instead.
+    """
+    if servers_dir := os.environ.get("HOLDFAST_TEST_SERVERS"):
+        return Path(servers_dir, name, "bin")
     if name not in WITHOUT_SETUP:
         return packages_of(name) / "bin"
     environment = conda.Environment(name, WITHOUT_SETUP[name], cache_dir())
@@ -28,6 +31,6 @@ def from_conda(name: str) -> Path:
 
 
 def from_debian(program: str) -> Path:
-    """A program that `.ci/run stores` installs, such as `mariadbd` or `java`."""
-    found = shutil.which(program, path=f"{os.environ.get('PATH', '')}:/usr/sbin")
-    return Path(found) if found else pytest.fail(f"{program} is not installed: run `.ci/run stores`")
+    """Return the path of a program that `.ci/run stores` installs, such as `java`. Fail the test if it is missing."""
+    path = shutil.which(program, path=f"{os.environ.get('PATH', '')}:/usr/sbin")
+    return Path(path) if path else pytest.fail(f"{program} is not installed: run `.ci/run stores`")

@@ -1,4 +1,4 @@
-"""Debian's Redis on loopback addresses: servers, Sentinels, and scenarios over them."""
+"""Runs real Redis servers and Sentinels on loopback addresses, and builds scenarios that use them."""
 
 from __future__ import annotations
 
@@ -20,25 +20,38 @@ SIGN_IN = f"requirepass {PASSWORD}\nmasterauth {PASSWORD}\n"
 
 
 class Servers:
-    """Servers on one port, and Sentinels on another."""
+    """Starts local Redis processes. All servers share one port, and all Sentinels share another."""
 
     def __init__(self, folder: Path, stack: ExitStack) -> None:
-        self.folder, self.stack, self.port, self.sentinel = folder, stack, free_port(), free_port()
+        self.folder = folder
+        self.stack = stack
+        self.port = free_port()
+        self.sentinel = free_port()
         self.processes: list[subprocess.Popen[bytes]] = []
 
     def start(self, address: str, port: int, lines: str, *flags: str) -> None:
-        """One process, which listens when this returns. Its peers see its own address, as they would a pod's."""
+        """Start one process with these configuration lines, and wait until it listens.
+
+        Its outgoing connections come from `address`, as they would from a pod's IP address.
+        """
         assert shutil.which("redis-server"), "Redis is missing: apt-get install redis-server"
         home = self.folder / f"{address}-{port}"
         home.mkdir()
-        own = f"bind {address}\nbind-source-addr {address}\nport {port}\nlogfile log\n"
-        (home / "conf").write_text(f"{own}{'' if flags else 'repl-diskless-sync no'}\n{lines}\n")
+        base_config = f"bind {address}\nbind-source-addr {address}\nport {port}\nlogfile log\n"
+        if not flags:
+            base_config += "repl-diskless-sync no"
+        (home / "conf").write_text(f"{base_config}\n{lines}\n")
         self.processes.append(self.stack.enter_context(subprocess.Popen(["redis-server", "./conf", *flags], cwd=home)))
         self.stack.callback(self.processes[-1].kill)
-        until(lambda: "eady to accept" in (log := (home / "log").read_text()) or "+monitor" in log, "Redis listens")
+
+        def has_started() -> bool:
+            log = (home / "log").read_text()
+            return "eady to accept" in log or "+monitor" in log
+
+        until(has_started, "Redis listens")
 
     def replicate(self, settings: str = "appendonly yes", addresses: Sequence[str] = ADDRESSES) -> None:
-        """A master at the first address, and replicas at the others."""
+        """Start a master at the first address, and replicas at the others."""
         for address in addresses:
             role = "" if address == addresses[0] else f"replicaof {addresses[0]} {self.port}"
             self.start(address, self.port, f"{SIGN_IN}{role}\n{settings.format(port=self.port)}")
@@ -46,44 +59,51 @@ class Servers:
     def watch(
         self, settings: str = "", name: str = "mymaster", master: str = ADDRESSES[0], at: Sequence[str] = ADDRESSES
     ) -> None:
-        """A Sentinel at each address, all of which must agree."""
+        """Start a Sentinel at each address in `at`, with a quorum that needs all of them."""
         lines = f"sentinel monitor {name} {master} {self.port} {len(at)}\nsentinel auth-pass {name} {PASSWORD}\n"
         for address in at:
             self.start(address, self.sentinel, lines + settings.format(port=self.sentinel), "--sentinel")
 
-    def do(self, address: str, *words: str) -> Any:
-        """One command to a server, as its administrator."""
-        return NearObserver().ask_redis(address, self.port, PASSWORD, [words])[0]
+    def do(self, address: str, *command: str) -> Any:
+        """Send one command to a server as its administrator, and return the reply."""
+        return NearObserver().ask_redis(address, self.port, PASSWORD, [command])[0]
 
     def kill(self, number: int) -> None:
-        """One process, by the order of their start."""
+        """Kill one process. The processes are numbered from 0 in the order in which they started."""
         self.processes[number].kill()
         self.processes[number].wait()
 
     def scenario(self, sentinel: Any = (), **entry: Any) -> Any:
-        """A scenario over two servers and two Sentinels, with the right profile but for these keys."""
+        """Build a scenario's world with two servers and two Sentinels. The arguments override keys of a
+        valid profile.
+        """
         cluster = namespace()
         cluster.run("sentinel")
-        watching = {"statefulset": "sentinel", "replicas": 2, "port": self.sentinel, **dict(sentinel)}
-        return self.within(cluster, sentinel=watching, **entry)
+        sentinel_section = {"statefulset": "sentinel", "replicas": 2, "port": self.sentinel, **dict(sentinel)}
+        return self.within(cluster, sentinel=sentinel_section, **entry)
 
     def within(self, cluster: Namespace, /, **entry: Any) -> Any:
-        """The same over the StatefulSet `redis` of this namespace, with nothing that fails it over."""
+        """Build a scenario's world for the StatefulSet `redis` in this cluster, with `entry` added to its profile
+        entry.
+        """
         for (kind, *_), body in cluster.objects.items():
-            for mount in body["spec"]["containers"][0]["volumeMounts"] if kind == "pods" else ():
-                mount["mountPath"] = str(self.folder)
+            if kind == "pods":
+                for mount in body["spec"]["containers"][0]["volumeMounts"]:
+                    mount["mountPath"] = str(self.folder)
         size = cluster.get("statefulsets", "redis", SPACE)["spec"]["replicas"]
-        whole = {"statefulset": "redis", "replicas": size, "port": self.port, "password": "passwords/right", **entry}
-        profile = {"promises": ["redis"], "cluster": {"namespace": SPACE}, "redis": {"sessions": whole}}
+        section = {"statefulset": "redis", "replicas": size, "port": self.port, "password": "passwords/right", **entry}
+        profile = {"promises": ["redis"], "cluster": {"namespace": SPACE}, "redis": {"sessions": section}}
         return over(cluster, NearObserver(cluster.services), written(self.folder, yaml.safe_dump(profile)))
 
     def cache(self, cluster: Namespace, /, **entry: Any) -> Any:
-        """The store of such a scenario."""
+        """Return the Redis store for the StatefulSet `redis` in this cluster, with `entry` added to its
+        profile entry.
+        """
         return self.within(cluster, **entry).installation.cache
 
 
 def namespace(addresses: Sequence[str] = ADDRESSES) -> Namespace:
-    """With the StatefulSet `redis`."""
+    """Return a fake cluster with a StatefulSet `redis` that has a pod at each address."""
     cluster = Namespace()
     cluster.run("redis", addresses)
     return cluster
@@ -91,21 +111,21 @@ def namespace(addresses: Sequence[str] = ADDRESSES) -> Namespace:
 
 @contextmanager
 def lab(folder: Path) -> Iterator[Servers]:
-    """Ends whatever is started in it."""
+    """Yield a launcher for Redis processes, and kill them all when the block ends."""
     with ExitStack() as stack:
         yield Servers(folder, stack)
 
 
 @contextmanager
 def running(folder: Path, settings: str = "appendonly yes", sentinels: str = "") -> Iterator[Servers]:
-    """A master with a replica, and a Sentinel beside each."""
-    with lab(folder) as made:
-        made.replicate(settings)
-        made.watch(sentinels)
-        yield made
+    """Run a master, a replica and two Sentinels. `settings` and `sentinels` are extra configuration lines for them."""
+    with lab(folder) as servers:
+        servers.replicate(settings)
+        servers.watch(sentinels)
+        yield servers
 
 
 def read_back(cache: Any, traffic: Any, name: str) -> LedgerVerdict:
-    """The ledger against one server."""
-    (pod,) = (one for one in cache.pods() if one.name == name)
+    """Compare the traffic's writes with the keys that the named pod has."""
+    (pod,) = (candidate for candidate in cache.pods() if candidate.name == name)
     return compare(traffic.attempts(*traffic.writers), cache.stored(pod, traffic), name)

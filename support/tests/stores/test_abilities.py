@@ -64,7 +64,7 @@ def test_listing_an_ability_does_not_provide_it():
         led_store.switchover_fault(make(Listed), "db-0", "", awaited=False)
 
 
-def test_a_released_override_is_called_and_may_call_super():
+def test_an_override_written_for_an_earlier_release_is_called_and_may_call_super():
     class Released(Minimal):
         def split_risks(self):
             return [*super().split_risks(), "no quorum"]
@@ -95,13 +95,13 @@ def test_a_released_override_is_called_and_may_call_super():
         ("why_lost", [[]], ()),
     ],
 )
-def test_a_released_default_can_still_be_called(method, arguments, result):
+def test_a_default_method_of_an_earlier_release_can_still_be_called(method, arguments, result):
     store = make(Minimal)
     assert getattr(store, method)(*arguments) == result
     assert getattr(Store, method)(store, *arguments) == result
 
 
-def test_released_defaults_still_raise():
+def test_default_methods_of_earlier_releases_still_raise():
     store = make(Minimal)
     with pytest.raises(Skipped):
         store.write_beside(None, None)

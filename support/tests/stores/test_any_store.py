@@ -1,4 +1,4 @@
-"""Promises of databases and caches hold for any of them, whatever they run on and however they are set."""
+"""The database and cache checks work for any installation, whatever its topology and settings."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ from support.tests.stores.test_one_database import NAMES, SPACE, Orders, world  
 SECOND = "  bills: {statefulset: bills, account: {secret: a/b}}\n"
 
 
-def test_a_general_feature_knows_one_database_by_the_name_that_all_such_features_use(tmp_path: Path) -> None:
+def test_general_features_see_the_selected_store_under_the_name_database(tmp_path: Path) -> None:
     profile = load_profile(written(tmp_path, ORDERS + SECOND))
     assert list(about(profile, "orders").entries) == ["database"]
     assert about(profile, "orders").entry("database").name == "orders-db"
@@ -65,14 +65,14 @@ def test_a_general_feature_knows_one_database_by_the_name_that_all_such_features
 
 
 @pytest.mark.parametrize("name", ["shop-database", "shop-cache"])
-def test_the_shop_s_own_stores_are_described_without_a_word_about_the_shop(name: str) -> None:
+def test_the_shop_store_profiles_need_no_shop_specific_settings(name: str) -> None:
     profile = load_profile(str(project_dir() / "support/holdfast_examples/jewelry_shop/profiles" / f"{name}.yaml"))
     (entry,) = [*profile.postgres, *profile.redis]
     assert about(profile, entry).lacking("postgres.patroni" if profile.postgres else "redis.sentinel") == ""
     assert (profile.own, profile.allow.data_loss) == ({}, "")
 
 
-def test_what_an_entry_lacks_is_not_hidden_by_another_one(tmp_path: Path) -> None:
+def test_a_missing_prerequisite_is_reported_per_entry(tmp_path: Path) -> None:
     profile, needed = load_profile(written(tmp_path, ORDERS + SECOND)), find("needs.postgres.patroni")
     assert needed
     lacking = {name: Needs(fake(), fake(), about(profile, name)).lacking([needed]) for name in ("orders", "bills")}
@@ -101,7 +101,7 @@ def test_the_leader_is_known_wherever_patroni_keeps_its_records(world: World, ki
     assert database.unsettled(Deadline(1)) == []
 
 
-def test_an_address_for_writes_that_leads_to_a_copy_is_named(world: World) -> None:  # noqa: F811
+def test_a_write_service_that_routes_to_a_replica_is_reported(world: World) -> None:  # noqa: F811
     addresses = [{"ip": f"10.0.0.{number}"} for number in range(3)]
     world.installation.cluster.records("", {"leader": NAMES[0]}, [{"addresses": addresses}])  # type: ignore[attr-defined]
     (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
@@ -111,14 +111,14 @@ def test_an_address_for_writes_that_leads_to_a_copy_is_named(world: World) -> No
 # ---------------------------------------------------------------- nothing is stopped whose loss costs data
 
 
-def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leader(world: World) -> None:  # noqa: F811
+def test_async_replicas_are_healthy_but_killing_the_primary_needs_an_opt_in(world: World) -> None:  # noqa: F811
     system = world.installation
     system.cluster.records("-config", {"config": json.dumps({"ttl": 30})})  # type: ignore[attr-defined]
     system.observer.ask_sql = _asynchronous(system.observer.ask_sql)  # type: ignore[method-assign]
     database = world.the(PostgresStore)
     assert database.problems(Deadline(1)) == []
     with raises_explained(
-        Refusal, headline=r"lost.*leader.*orders.*data_loss", finding="postgres-async-replicas"
+        Refusal, headline=r"lost.*primary.*orders.*data_loss", finding="postgres-async-replicas"
     ) as told:
         health_checks.refuse_loss(world, database)
     assert told.value.exit_code == ExitCode.UNSAFE_TARGET
@@ -127,19 +127,19 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
     health_checks.refuse_loss(world, database)
 
 
-def test_a_risk_that_passes_is_waited_for_and_a_setting_is_not(world: World) -> None:  # noqa: F811
+def test_a_transient_risk_is_waited_out_but_an_unsafe_setting_is_refused(world: World) -> None:  # noqa: F811
     store = MagicMock()
-    told = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
-    store.findings.side_effect = [as_findings(one, rules.UNSAFE_SETTING) for one in told]
+    risks_per_poll = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
+    store.findings.side_effect = [as_findings(risks, rules.UNSAFE_SETTING) for risks in risks_per_poll]
     health_checks.refuse_loss(world, store)
     with pytest.raises(Refusal, match="fsync is off"):
         health_checks.refuse_loss(world, store)
     assert store.findings.call_count == 3
 
 
-def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811
+def test_the_primary_is_not_crashed_while_failover_is_paused(world: World) -> None:  # noqa: F811
     world.installation.cluster.records("-config", {"config": json.dumps({"pause": True})})  # type: ignore[attr-defined]
-    with raises_explained(Broken, headline="nothing was stopped", finding="failover-paused"):
+    with raises_explained(Broken, headline="no fault was injected", finding="failover-paused"):
         failures.lose_leader(world, "database", PodLoss.CRASH)
 
 
@@ -155,13 +155,13 @@ def _asynchronous(ask: Any) -> Any:
 # ---------------------------------------------------------------- who answered, by address
 
 
-def test_an_instance_is_called_by_its_name_also_after_it_has_another_address() -> None:
+def test_a_pod_is_still_identified_by_name_after_its_ip_changes() -> None:
     pods = [POD]
     traffic = Traffic(fake(), "l", "direct", members=fake(pods=lambda: pods, aliases={"announced": "db-0"}))
 
     def names(*addresses: str) -> list[str]:
-        attempts = [Attempt("direct", seq, 0, 0, 0, "ok", answered_by=one) for seq, one in enumerate(addresses)]
-        return [one.answered_by for one in traffic.named(attempts)]
+        attempts = [Attempt("direct", seq, 0, 0, 0, "ok", answered_by=address) for seq, address in enumerate(addresses)]
+        return [attempt.answered_by for attempt in traffic.named(attempts)]
 
     assert names("10.0.0.1", "announced") == ["db-0", "db-0"]
     pods[:] = [replace(POD, ip="10.0.0.9")]
@@ -180,7 +180,7 @@ def test_an_instance_is_called_by_its_name_also_after_it_has_another_address() -
         ({"persistentVolumeClaim": {"claimName": "data"}}, "claim data is used by several members"),
     ],
 )
-def test_a_database_needs_a_disk_for_each_member_also_where_none_was_agreed(
+def test_each_database_member_needs_a_volume_even_if_the_profile_names_none(
     world: World,  # noqa: F811
     volume: dict[str, Any],
     told: str,
@@ -205,7 +205,7 @@ def test_a_database_needs_a_disk_for_each_member_also_where_none_was_agreed(
     ("hours", "told"),
     [(20, ""), (26, "the latest backup is 26 hours old"), (0, "has never succeeded"), (-1, "nightly is missing")],
 )
-def test_a_backup_that_is_not_as_fresh_as_agreed_is_named(hours: int, told: str) -> None:
+def test_a_backup_that_is_older_than_promised_is_reported(hours: int, told: str) -> None:
     cluster = FakeCluster()
     last = (datetime.now(UTC) - timedelta(hours=hours)).isoformat()
     status = {"lastSuccessfulTime": last} if hours else {}
@@ -221,11 +221,11 @@ def test_a_backup_that_is_not_as_fresh_as_agreed_is_named(hours: int, told: str)
 # ---------------------------------------------------------------- caches
 
 
-def test_a_master_that_is_known_by_its_address_is_as_good_as_one_with_a_name() -> None:
+def test_sentinels_may_report_the_master_by_ip_address() -> None:
     whole = agrees_on_one_master(2, 3)
     by_address = replace(watched(master="10.0.1.0", followers=3), promised_quorum=0)
     assert whole.matches(by_address), mismatch(whole, by_address)
-    assert "so many cannot be reached" in mismatch(whole, watched(quorum=5, quorum_ok=False))
+    assert "too few Sentinels are reachable" in mismatch(whole, watched(quorum=5, quorum_ok=False))
     assert CACHE.master
 
 
@@ -239,13 +239,13 @@ def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
     return made
 
 
-def test_a_server_that_nothing_in_its_container_can_stop_lets_everybody_wait() -> None:
+def test_a_server_that_cannot_be_frozen_falls_back_to_client_pause() -> None:
     cluster, told = shop(), list[Sequence[str]]()
 
     def answer(_: Any, words: Sequence[str], **__: Any) -> list[Any]:
         told.append(words)
         if words == ["PING"] and len(told) < 3:  # as long as the others wait
-            raise ObserverError("time is over")
+            raise ObserverError("timed out")
         return ["OK"]
 
     assert isinstance(_cache(cluster).frozen([POD], 20), ProcessesFrozen)
@@ -255,8 +255,8 @@ def test_a_server_that_nothing_in_its_container_can_stop_lets_everybody_wait() -
     fault.inject(cluster.as_cluster())
     assert told == [["CLIENT", "PAUSE", "20000", "ALL"]]
     assert fault.verify_injected(cluster.as_cluster(), 1) == "1 server is paused"
-    assert fault.verify_reverted(cluster.as_cluster(), 1) == "every server answers again"
-    with pytest.raises(FaultFailed, match="still answers"):
+    assert fault.verify_reverted(cluster.as_cluster(), 1) == "every server responds again"
+    with pytest.raises(FaultFailed, match="still responds"):
         fault.verify_injected(cluster.as_cluster(), 1)
     assert fault.places == [Place("shop", "db-0", "redis")]
 
@@ -269,13 +269,13 @@ ROOMY = memory.Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
     [
         ({}, ""),
         ({"most": 0}, ""),
-        ({"evicted": 3}, "keys are evicted: redis-0: 3 keys evicted, 2.0 MB of 32.0 MB, allkeys-lru"),
-        ({"most": 2_100_000}, "keys are evicted soon"),
+        ({"evicted": 3}, "keys are evicted: redis-0: 3 keys evicted, 2.0 MB of 32.0 MB used, policy allkeys-lru"),
+        ({"most": 2_100_000}, "keys will soon be evicted"),
         ({"most": 2_100_000, "policy": "noeviction"}, ""),
-        ({"refused": "OOM command not allowed"}, "there is no room for anything new: OOM command not allowed"),
+        ({"refused": "OOM command not allowed"}, "new keys cannot be stored: OOM command not allowed"),
     ],
 )
-def test_a_cache_without_room_is_named(change: dict[str, Any], told: str) -> None:
+def test_eviction_and_full_memory_are_reported(change: dict[str, Any], told: str) -> None:
     seen = [replace(ROOMY, **change)]
     found = "; ".join(memory.throws_nothing_away().complaints(seen))
     assert told in found
@@ -293,7 +293,7 @@ def test_a_cache_without_room_is_named(change: dict[str, Any], told: str) -> Non
         ("", "synchronous", NAMES[1], NAMES[2]),  # nobody waits for a copy: any will do
     ],
 )
-def test_the_copy_that_writes_wait_for_is_the_first(
+def test_the_replica_to_freeze_is_chosen_by_its_synchronous_role(
     synchronous: str, role: str, lost: str, left: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     pods = [replace(POD, name=name) for name in NAMES[1:]]
@@ -310,7 +310,7 @@ def test_a_failover_that_is_paused_is_blamed_whatever_its_lease() -> None:
     assert settings.blame(30) == ["no member may take over: the failover is paused"]
 
 
-def test_one_of_several_instances_is_stopped_unless_its_data_would_go_with_it() -> None:
+def test_scaling_down_by_one_is_refused_if_it_would_delete_the_pvc() -> None:
     cluster = FakeCluster()
     body: dict[str, Any] = {"metadata": {"name": "sentinel"}, "spec": {"replicas": 3}}
     cluster.put("statefulsets", body, SPACE)
@@ -319,18 +319,18 @@ def test_one_of_several_instances_is_stopped_unless_its_data_would_go_with_it() 
     fault.inject(cluster.as_cluster())
     assert fault.verify_injected(cluster.as_cluster(), 1) == "sentinel has 2 replicas"
     fault.revert(cluster.as_cluster())
-    assert fault.verify_reverted(cluster.as_cluster(), 1) == "sentinel is to have 3 replicas again"
+    assert fault.verify_reverted(cluster.as_cluster(), 1) == "sentinel is scaled back to 3 replicas"
     body["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
     cluster.put("statefulsets", body, SPACE)
-    with pytest.raises(Refusal, match="would lose the data of every pod that is stopped"):
+    with pytest.raises(Refusal, match="would delete the PVCs of the removed pods"):
         fault.precheck(cluster.as_cluster())
 
 
-def test_without_a_system_of_its_own_a_platform_has_no_promise_that_always_holds() -> None:
+def test_a_generic_installation_has_no_invariant() -> None:
     assert Installation.always == ""
 
 
-def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
+def test_a_sentinel_is_queried_with_the_sentinel_port_and_password() -> None:
     asked: list[Any] = []
     observer = fake(ask_redis=lambda *words, **_: asked.append(words))
     entry = SentinelSection.model_validate({"statefulset": "watchers", "port": 26380, "password": "cache/watch"})
@@ -339,31 +339,33 @@ def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
     assert asked == [("10.0.0.1", 26380, "watch", (["PING"],))]
 
 
-def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:
+def test_a_flapping_primary_label_breaks_the_promise() -> None:
     sights = cycle(
         [health_checks.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled leader"])]
     )
     scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
-    with raises_explained(Broken, headline="certain who leads"):
+    with raises_explained(Broken, headline="do not agree on a single primary"):
         health_checks.demand_one_leader(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
 
 
-def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:
+def test_a_replica_that_lacks_the_ledger_table_counts_as_lagging() -> None:
     def ask(host: str, *_: object) -> None:
         raise SqlError(host, 'relation "holdfast.ledger" does not exist', "42P01")
 
     database = fake(table="holdfast.ledger", entry=fake(least=2), followers=lambda: [POD])
     system = fake(database=database, sql=fake(ask=ask, value=lambda *_: 60))
     found = replication_at_rest.behind(system, "ledger", fake(probe="direct", seq=1))
-    assert found == [f"{POD.name} is 60 s behind, as it is set"]
+    assert found == [f"{POD.name} is 60 s behind, as it is set to be by recovery_min_apply_delay"]
 
 
 @pytest.mark.parametrize(("members", "complaints"), [(["db-1", "db-1"], 0), (["db-1", "db-2"], 1)])
-def test_a_leader_may_come_back_on_its_timeline_but_nobody_beside_it(members: list[str], complaints: int) -> None:
+def test_only_one_member_may_confirm_writes_on_a_timeline(members: list[str], complaints: int) -> None:
     confirmed = [fake(answered_by=name, timeline="02") for name in members]
     assert len(split_brain.turns(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
 
 
-def test_a_sentinel_that_waits_for_lost_followers_is_named() -> None:
+def test_a_sentinel_that_is_stuck_reconfiguring_dead_replicas_is_reported() -> None:
     stuck = watched(followers=5, reconfiguring=True)
-    assert "has not ended its failover, and knows 5 replicas of 2" in mismatch(agrees_on_one_master(2, 3), stuck)
+    assert "has not finished its failover, and knows 5 replicas instead of 2" in mismatch(
+        agrees_on_one_master(2, 3), stuck
+    )

@@ -1,4 +1,4 @@
-"""Promises of the cache: baskets, roles, refusals, visitors and queued work; each way of breaking them is named."""
+"""The cache's matchers report each way of breaking a promise about baskets, roles, writes, sessions and jobs."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def lost(server: str, how: str, at: float, *, master: bool = False, **change: An
 
 
 def emptied(loss: durability.ServerLoss) -> durability.ServerLoss:
-    return replace(loss, on_servers=[replace(one, content=None) for one in loss.on_servers])
+    return replace(loss, on_servers=[replace(reading, content=None) for reading in loss.on_servers])
 
 
 GOOD = [lost("redis-0", "crashed", 110, master=True)] + [
@@ -48,7 +48,7 @@ GOOD = [lost("redis-0", "crashed", 110, master=True)] + [
 LOSSES = durability.ServerLosses(KEPT, 3, GOOD)
 
 
-def test_a_basket_that_is_everywhere_each_time_is_accepted() -> None:
+def test_a_basket_that_survives_every_server_loss_passes() -> None:
     assert durability.come_back_with_the_value(60).matches(LOSSES)
     assert durability.show_the_value().matches(LOSSES)
 
@@ -57,19 +57,19 @@ def test_a_basket_that_is_everywhere_each_time_is_accepted() -> None:
     ("change", "words"),
     [
         ({"content": None}, "redis-0 does not have the basket any more"),
-        ({"content": "one ring"}, "another content: 'one ring'"),
-        ({"left": -1.0}, "for ever"),
-        ({"left": 299.0}, "keeps it for 299 s"),
-        ({"left": 100.0}, "keeps it for 100 s"),
-        ({"trouble": "does not answer"}, "redis-0 does not answer"),
+        ({"content": "one ring"}, "different content than was stored: 'one ring'"),
+        ({"left": -1.0}, "never expires"),
+        ({"left": 299.0}, "reports a TTL of 299 s"),
+        ({"left": 100.0}, "reports a TTL of 100 s"),
+        ({"trouble": "does not respond"}, "redis-0 does not respond"),
     ],
 )
-def test_what_is_wrong_with_a_basket_is_said(change: dict[str, Any], words: str) -> None:
+def test_a_missing_or_changed_basket_or_a_wrong_ttl_is_reported(change: dict[str, Any], words: str) -> None:
     assert AT_120.wrong(KEPT) == []
     assert words in "; ".join(replace(AT_120, **change).wrong(KEPT))
 
 
-def test_a_basket_must_lie_on_so_many_servers() -> None:
+def test_a_basket_must_be_on_the_expected_number_of_servers() -> None:
     matcher = durability.lies_on(2, KEPT)
     assert matcher.matches([AT_120, AT_120])
     assert "1 servers instead of 2" in mismatch(matcher, [AT_120])
@@ -79,13 +79,13 @@ def test_a_basket_must_lie_on_so_many_servers() -> None:
 @pytest.mark.parametrize(
     ("losses", "words"),
     [
-        ([emptied(GOOD[0])], "basket is gone from the cache: it is on no server after the master redis-0 was crashed"),
-        ([GOOD[0], emptied(GOOD[2])], "gone from the cache: it is on no server after redis-1 was deleted"),
-        ([replace(GOOD[0], back=61.0), *GOOD[1:]], "redis-0 was back after 61.0 s only"),
-        ([replace(GOOD[0], back=None, trouble="redis-0 is not ready")], "redis-0 was not back after 90 s"),
+        ([emptied(GOOD[0])], "basket is gone from the cache: no server has it after the master redis-0 was crashed"),
+        ([GOOD[0], emptied(GOOD[2])], "gone from the cache: no server has it after redis-1 was deleted"),
+        ([replace(GOOD[0], back=61.0), *GOOD[1:]], "redis-0 took 61.0 s to recover"),
+        ([replace(GOOD[0], back=None, trouble="redis-0 is not ready")], "redis-0 had not recovered after 90 s"),
     ],
 )
-def test_a_basket_that_did_not_survive_is_named(losses: list[durability.ServerLoss], words: str) -> None:
+def test_a_lost_basket_or_a_late_recovery_is_reported(losses: list[durability.ServerLoss], words: str) -> None:
     seen = replace(LOSSES, losses=losses)
     assert words in mismatch(durability.come_back_with_the_value(60), seen)
 
@@ -93,29 +93,29 @@ def test_a_basket_that_did_not_survive_is_named(losses: list[durability.ServerLo
 @pytest.mark.parametrize(
     "losses",
     [
-        [replace(one, was_master=False) for one in GOOD],
+        [replace(loss, was_master=False) for loss in GOOD],
         GOOD[:3],
         [replace(GOOD[0], on_servers=GOOD[0].on_servers[:2]), *GOOD[1:]],
     ],
 )
-def test_losses_that_prove_nothing_are_unknown(losses: list[durability.ServerLoss]) -> None:
+def test_incomplete_server_losses_are_inconclusive(losses: list[durability.ServerLoss]) -> None:
     with pytest.raises(Unknown):
         durability.come_back_with_the_value(60).matches(replace(LOSSES, losses=losses))
 
 
-def test_a_basket_that_had_to_end_by_itself_proves_nothing() -> None:
+def test_a_basket_that_expired_during_the_test_is_inconclusive() -> None:
     late = replace(
-        GOOD[3], on_servers=[replace(one, before=401.0, after=401.5, left=0.0) for one in GOOD[3].on_servers]
+        GOOD[3], on_servers=[replace(reading, before=401.0, after=401.5, left=0.0) for reading in GOOD[3].on_servers]
     )
     with raises_explained(Unknown, headline="longer than"):
         durability.come_back_with_the_value(60).matches(replace(LOSSES, losses=[*GOOD[:3], late]))
 
 
-def test_a_shop_without_the_basket_or_with_a_longer_life_is_named() -> None:
-    gone = [replace(one, shown=replace(one.shown, content=None)) for one in GOOD]
+def test_a_basket_that_the_shop_lacks_or_whose_ttl_rose_is_reported() -> None:
+    gone = [replace(loss, shown=replace(loss.shown, content=None)) for loss in GOOD]
     assert "the shop does not have the basket" in mismatch(durability.show_the_value(), replace(LOSSES, losses=gone))
-    one, two = replace(GOOD[0].shown, left=287.0), replace(GOOD[1].shown, left=288.5, before=114, after=114)
-    risen = [replace(GOOD[0], shown=one), replace(GOOD[1], shown=two)]
+    first, second = replace(GOOD[0].shown, left=287.0), replace(GOOD[1].shown, left=288.5, before=114, after=114)
+    risen = [replace(GOOD[0], shown=first), replace(GOOD[1], shown=second)]
     assert "rose from 287 s" in mismatch(durability.show_the_value(), replace(LOSSES, losses=risen))
     with pytest.raises(Unknown):
         durability.show_the_value().matches(replace(LOSSES, losses=[]))
@@ -133,32 +133,34 @@ SAMPLES = [sample(0.0, "slave", process="old")] + [sample(0.2 * n, "slave", age=
 RESTARTED = roles.RestartedServer("redis-0", "old", "redis-1", 0.0, 10.0, SAMPLES)
 
 
-def test_one_master_in_every_look_is_accepted() -> None:
+def test_one_master_in_every_sample_passes() -> None:
     assert roles.never_two_masters().matches(RESTARTED)
 
 
-def test_a_second_master_is_named() -> None:
+def test_a_second_master_is_reported() -> None:
     two = [*SAMPLES[:10], sample(2.0, "master"), *SAMPLES[11:]]
     text = mismatch(roles.never_two_masters(), replace(RESTARTED, samples=two))
     assert "restarted first server came up as second master" in text
-    assert "redis-0 and redis-1 were master at once in 1 of 50 samples, from 2.0 s on" in text
+    assert (
+        "redis-0 and redis-1 were masters at the same time in 1 of 50 samples, starting 2.0 s into the restart" in text
+    )
 
 
 @pytest.mark.parametrize(
     "samples",
     [
         SAMPLES[:20],
-        [sample(one.at, "slave", process="old") for one in SAMPLES],
-        [SAMPLES[0]] + [sample(one.at, "slave", age=9.0) for one in SAMPLES[1:]],
-        [one if number < 10 else sample(one.at, "", process="") for number, one in enumerate(SAMPLES)],
+        [sample(original.at, "slave", process="old") for original in SAMPLES],
+        [SAMPLES[0]] + [sample(original.at, "slave", age=9.0) for original in SAMPLES[1:]],
+        [original if number < 10 else sample(original.at, "", process="") for number, original in enumerate(SAMPLES)],
     ],
 )
-def test_too_few_looks_prove_nothing(samples: list[roles.Sample]) -> None:
+def test_too_few_role_samples_are_inconclusive(samples: list[roles.Sample]) -> None:
     with pytest.raises(Unknown):
         roles.never_two_masters().matches(replace(RESTARTED, samples=samples))
 
 
-def test_the_restarted_server_must_follow_the_master_of_before() -> None:
+def test_the_restarted_server_must_replicate_the_same_master() -> None:
     first, second = Server(POD, "slave", [], "up"), Server(replace(POD, name="redis-1"), "master", [], "")
     watching = [watcher(0, master="redis-1.headless")] * 3
     matcher = roles.takes_its_place(RESTARTED)
@@ -180,25 +182,25 @@ STORED = LedgerVerdict("redis-0", 300, 200, 300, [], [], [], [], 0, 0)
 REFUSALS = failover.RefusedWrites(5.0, REFUSED, STORED, {"min-replicas-max-lag": "60"}, 1.2)
 
 
-def test_refused_writes_are_accepted() -> None:
+def test_rejecting_all_writes_without_a_replica_passes() -> None:
     assert failover.refuses_uncopied().matches(REFUSALS)
     assert failover.accepts_again(2).matches(REFUSALS)
 
 
-def test_accepted_writes_without_a_copy_are_named_with_the_setting() -> None:
+def test_unreplicated_writes_are_reported_with_the_setting() -> None:
     seen = replace(REFUSALS, tried=[*REFUSED, write(9.0, "uncopied")])
     text = mismatch(failover.refuses_uncopied(), seen)
     assert "cache accepts writes that no replica has: 1 of 81" in text
     assert "min-replicas-max-lag 60" in text
-    assert "2 refused writes are stored" in mismatch(
+    assert "2 rejected writes were stored anyway" in mismatch(
         failover.refuses_uncopied(), replace(REFUSALS, stored=replace(STORED, phantom=["a", "b"]))
     )
-    assert "no write was confirmed" in mismatch(failover.accepts_again(2), replace(REFUSALS, back=None))
-    assert "1.2 s after the replicas were back" in mismatch(failover.accepts_again(1), REFUSALS)
+    assert "still not being replicated" in mismatch(failover.accepts_again(2), replace(REFUSALS, back=None))
+    assert "1.2 s to recover after the replicas resumed" in mismatch(failover.accepts_again(1), REFUSALS)
 
 
-@pytest.mark.parametrize("tried", [REFUSED[:10], [*REFUSED, write(9.0, "info", "time is over")], []])
-def test_other_ends_of_writes_prove_nothing(tried: list[Attempt]) -> None:
+@pytest.mark.parametrize("tried", [REFUSED[:10], [*REFUSED, write(9.0, "info", "timed out")], []])
+def test_too_few_noreplicas_errors_or_other_errors_are_inconclusive(tried: list[Attempt]) -> None:
     with pytest.raises(Unknown):
         failover.refuses_uncopied().matches(replace(REFUSALS, tried=tried))
 
@@ -217,7 +219,7 @@ BEFORE = web_session.SignedIn("e2e.owner", "c", "jewelry:c", "content")
 VISITS = web_session.Visits({"django-1": PAGES}, 8.5, 9.0, 38.5, BEFORE, ("jewelry:c", "content"), [])
 
 
-def test_a_visitor_who_is_known_again_in_time_is_accepted() -> None:
+def test_a_visitor_who_is_recognised_again_in_time_passes() -> None:
     assert web_session.stay_signed_in(12).matches(VISITS)
     assert web_session.keeps_the_stored_sign_in().matches(VISITS)
     assert "cookie" not in repr(BEFORE)
@@ -226,40 +228,42 @@ def test_a_visitor_who_is_known_again_in_time_is_accepted() -> None:
 @pytest.mark.parametrize(
     ("bad", "words"),
     [
-        (page(30, False, 302), "django-1 leads to the sign-in page 22 s after the fault"),
+        (page(30, False, 302), "django-1 redirects to the sign-in page 22 s after the fault"),
         (page(30, False, 503), "django-1 says 'no' 22 s after the fault"),
     ],
 )
-def test_a_page_without_the_name_after_the_time_is_named(bad: Attempt, words: str) -> None:
-    pages = [bad if one.start == 30 else one for one in PAGES]
+def test_a_page_without_the_visitors_name_after_the_limit_is_reported(bad: Attempt, words: str) -> None:
+    pages = [bad if visit.start == 30 else visit for visit in PAGES]
     seen = replace(VISITS, pages={"django-1": pages}, causes=["application does not follow the cache master: 3"])
     text = mismatch(web_session.stay_signed_in(12), seen)
     assert text.startswith("application does not follow the cache master")
     assert words.replace("'no'", "no") in text.replace("'no'", "no")
 
 
-def test_pages_that_were_not_opened_in_time_prove_nothing() -> None:
-    few = [one for one in PAGES if one.start < 22 or one.start > 38]
+def test_too_few_page_loads_are_inconclusive() -> None:
+    few = [visit for visit in PAGES if visit.start < 22 or visit.start > 38]
     with raises_explained(Unknown, headline="django-1.* 1 pages"):
         web_session.stay_signed_in(12).matches(replace(VISITS, pages={"django-1": few}))
-    between = [page(20, False, 503) if one.start == 20 else one for one in PAGES if one.start != 21]
-    with raises_explained(Unknown, headline="back between"):
+    between = [page(20, False, 503) if visit.start == 20 else visit for visit in PAGES if visit.start != 21]
+    with raises_explained(Unknown, headline="recovered between"):
         web_session.stay_signed_in(12).matches(replace(VISITS, pages={"django-1": between}))
 
 
-def test_a_changed_or_lost_stored_sign_in_is_named() -> None:
+def test_a_changed_or_lost_session_is_reported() -> None:
     matcher = web_session.keeps_the_stored_sign_in()
-    assert "another content" in mismatch(matcher, replace(VISITS, after=("jewelry:c", "other")))
+    assert "content of the stored session has changed" in mismatch(
+        matcher, replace(VISITS, after=("jewelry:c", "other"))
+    )
     assert "another key" in mismatch(matcher, replace(VISITS, after=("other", "content")))
     assert "0 stored sign-ins" in mismatch(matcher, replace(VISITS, after=("", "0 stored sign-ins")))
 
 
-def test_a_visitor_whom_an_instance_does_not_know_is_named_with_the_cause() -> None:
+def test_a_pod_that_does_not_recognise_the_visitor_is_reported_with_the_cause() -> None:
     cause = "DJANGO_SECRET_KEY missing: sign-ins are valid on one instance only"
     matcher = web_session.is_welcome()
     assert matcher.matches(web_session.Welcome({"a": "", "b": ""}, [cause]))
     text = mismatch(matcher, web_session.Welcome({"a": "", "b": "token_not_valid"}, [cause]))
-    assert text == f"{cause}; b does not know the visitor: token_not_valid"
+    assert text == f"{cause}; b does not recognise the user: token_not_valid"
     assert "no instance" in mismatch(matcher, web_session.Welcome({}))
 
 
@@ -271,7 +275,7 @@ def test_the_sign_in_page_must_lead_to_the_dashboard_with_a_cookie() -> None:
     assert mismatch(web_session.lets_in(), refused).startswith("cause; the sign-in page answered 503")
 
 
-def test_instances_without_a_connection_to_the_master_are_named() -> None:
+def test_pods_without_a_connection_to_the_master_are_reported() -> None:
     other = replace(POD, name="django-2", ip="10.0.0.10")
     clients = "id=1 addr=10.0.0.1:4711 laddr=10.0.0.9:6379\nid=2 addr=10.0.0.100:4712"
     assert web_session.strangers("redis-1", [POD], clients) == []
@@ -297,7 +301,7 @@ JOBS = [job(f"j{number}") for number in range(40)]
 WORK = jobs.AcceptedJobs(ASKED, JOBS, 10.0)
 
 
-def test_work_that_is_done_once_is_accepted() -> None:
+def test_jobs_that_run_exactly_once_pass() -> None:
     assert jobs.is_finished_once(45).matches(WORK)
     late_answer = replace(WORK, asked=[*ASKED, asked(40, "info")], stored=[*JOBS, job("j40")])
     assert jobs.is_finished_once(45).matches(late_answer)
@@ -316,24 +320,24 @@ def test_work_that_is_done_once_is_accepted() -> None:
         ({"asked": [*ASKED, asked(40, "fail")], "stored": [*JOBS, job("j40")]}, "1 jobs are stored that were not"),
     ],
 )
-def test_work_that_went_wrong_is_named(change: dict[str, Any], words: str) -> None:
+def test_jobs_that_went_wrong_are_reported(change: dict[str, Any], words: str) -> None:
     seen = replace(WORK, causes=["application does not follow the cache master"], **change)
     text = mismatch(jobs.is_finished_once(45), seen)
     assert text.startswith("application does not follow the cache master")
     assert words in text
 
 
-def test_too_little_work_proves_nothing() -> None:
+def test_too_few_jobs_are_inconclusive() -> None:
     with pytest.raises(Unknown):
         jobs.is_finished_once(45).matches(replace(WORK, asked=ASKED[:20], stored=JOBS[:20]))
 
 
-def test_cookies_of_an_answer_are_sent_back() -> None:
+def test_response_cookies_are_sent_back() -> None:
     text = "csrftoken=abc; expires=Sat, 01 Jan 2027 00:00:00 GMT; Path=/, other=def; HttpOnly"
     assert web_session._cookies(HttpResponse("GET", "/", 200, "", {"set-cookie": text})) == "csrftoken=abc; other=def"
 
 
-def test_a_server_that_does_not_answer_has_no_role() -> None:
+def test_an_unresponsive_server_has_no_role() -> None:
     answers: dict[str, Any] = {"10.0.0.1": [["slave", "m"], "run_id:abc\nuptime_in_seconds:7"]}
 
     def ask_server(pod: Pod, *_: Any, **__: Any) -> Any:
@@ -343,16 +347,16 @@ def test_a_server_that_does_not_answer_has_no_role() -> None:
 
     cache: Any = type("Cache", (), {"ask_server": staticmethod(ask_server)})
     watch = roles.RoleWatch(type("System", (), {"cache": cache})())
-    assert watch._ask(POD, "one") == roles.RoleReply("slave", "abc", 7.0)
-    assert watch._ask(replace(POD, ip="10.0.0.9"), "one") == roles.RoleReply("")
+    assert watch._query_role(POD, "one") == roles.RoleReply("slave", "abc", 7.0)
+    assert watch._query_role(replace(POD, ip="10.0.0.9"), "one") == roles.RoleReply("")
 
 
-def test_contents_are_compared_as_the_shop_was_given_them() -> None:
+def test_stored_contents_are_decoded_before_they_are_compared() -> None:
     for stored in ('"two rings"', "two rings"):
         assert baskets.Baskets(STORE).plain(stored) == "two rings"
 
 
-def test_without_a_system_a_value_is_written_to_the_master_itself() -> None:
+def test_without_an_application_the_value_is_written_directly_to_the_master() -> None:
     kept: dict[str, str] = {}
 
     def ask_server(pod: Pod, *commands: Any) -> list[Any]:
@@ -375,7 +379,7 @@ def shop_with(view: CacheView) -> Any:
     return SimpleNamespace(cache=SimpleNamespace(view=lambda: view))
 
 
-def test_work_proves_nothing_when_the_master_has_stayed() -> None:
+def test_jobs_are_inconclusive_if_the_master_did_not_change() -> None:
     story: Any = type("Story", (), {"leader": POD})
     other = Server(replace(POD, name="redis-1"), "master", [], "")
     named = [watcher(0, master=name) for name in ("redis-1", "redis-1", "redis-0")]

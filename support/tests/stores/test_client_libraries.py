@@ -76,7 +76,7 @@ def test_redis_gets_a_command_once_and_without_a_handshake(reply, answers):
     assert result["answers"] == answers
 
 
-def test_redis_is_dialled_once(closed_port, monkeypatch):
+def test_redis_does_not_retry_a_connection(closed_port, monkeypatch):
     attempts = []
     open_connection = asyncio.open_connection
 

@@ -1,4 +1,4 @@
-"""`holdfast discover` proposes no database that is published, and takes snapshots alone for a risk."""
+"""`holdfast discover` avoids databases with a publication, and reports a Redis with only snapshots as a risk."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from support.tests.fakes.api_fake import FakeApi
         ({"cluster": {"name": "another"}}, "app"),
     ],
 )
-def test_another_database_than_a_published_one(
+def test_a_database_with_a_publication_is_not_proposed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: dict[str, Any], database: str
 ) -> None:
     api = made.under_cnpg()
@@ -35,7 +35,7 @@ def test_another_database_than_a_published_one(
     assert ("CREATE DATABASE holdfast OWNER app" in seen(api).profile()) == (database == "holdfast")
 
 
-def test_a_publication_that_is_made_with_the_database(tmp_path: Path) -> None:
+def test_a_publication_that_is_created_with_the_database_is_detected(tmp_path: Path) -> None:
     first = {"database": "app", "postInitApplicationSQL": ["create publication feed for all tables"]}
     assert profile(made.under_cnpg(bootstrap={"initdb": first}), tmp_path).postgres["orders"].account.database != "app"
 
@@ -44,7 +44,7 @@ def test_a_publication_that_is_made_with_the_database(tmp_path: Path) -> None:
     ("image", "variable", "database"),
     [("postgres:17", "POSTGRES_USER", "postgres"), ("bitnami/postgresql:17", "POSTGRES_USER", "shop")],
 )
-def test_a_superuser_keeps_out_of_the_application_s_database(
+def test_a_superuser_does_not_use_the_applications_database(
     tmp_path: Path, image: str, variable: str, database: str
 ) -> None:
     api = FakeApi()

@@ -1,4 +1,4 @@
-"""What `df` tells of a store's volumes."""
+"""Nearly full volumes are detected from the output of `df`."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ PLACES = [Place("shop", "db-0", "db")]
         ("fuse 0 0 0 - /data\nfuse 0 0 0 0% /wal", []),
     ],
 )
-def test_each_volume_counts_that_keeps_a_count(lines: str, full: list[str]) -> None:
-    told = ExecResult(f"Filesystem 1024-blocks Used Available Capacity Mounted on\n{lines}\n", "", 0)
-    found = nearly_full(fake(exec=lambda *_, **__: told), PLACES, ["/data", "/data/pg_wal"], 2**24)
-    assert [one.partition(" free in ")[2].partition(",")[0] for one in found] == full
+def test_every_nearly_full_volume_that_reports_its_size_is_found(lines: str, full: list[str]) -> None:
+    df_result = ExecResult(f"Filesystem 1024-blocks Used Available Capacity Mounted on\n{lines}\n", "", 0)
+    problems = nearly_full(fake(exec=lambda *_, **__: df_result), PLACES, ["/data", "/data/pg_wal"], 2**24)
+    assert [problem.partition(" free in ")[2].partition(",")[0] for problem in problems] == full
 
 
 @pytest.mark.process
-def test_the_real_program_is_understood_also_where_a_folder_is_missing(tmp_path: Path) -> None:
+def test_real_df_output_is_parsed_even_if_a_directory_is_missing(tmp_path: Path) -> None:
     def run(_: str, __: str, words: list[str], container: str) -> ExecResult:
         done = subprocess.run(words, capture_output=True, text=True, check=False)
         return ExecResult(done.stdout, done.stderr, done.returncode)

@@ -1,4 +1,4 @@
-"""The stores whose clients are extras: what reaches the observer, and what those pay who use none of them."""
+"""Optional client libraries are sent to the observer only if the profile needs them, and are not loaded otherwise."""
 
 from __future__ import annotations
 
@@ -56,13 +56,13 @@ print(pymongo.has_c(), bson.decode(bson.encode({{"a": 1}})))
     assert output_in_pod(tmp_path, "-c", code, profiles=[profile_with(*CLIENTS)]) == "{} True\nFalse {'a': 1}"
 
 
-def test_the_suites_pod_gets_the_clients_too():
+def test_the_runner_pod_gets_the_clients_too():
     sent = plugin_packages([profile_with(*CLIENTS)], PodPython("3.11.2", "x86_64"))
-    assert {f"{one}/__init__.py" for one in ("pymysql", "pika", "kafka", "dns")} <= sent.files.keys()
+    assert {f"{package}/__init__.py" for package in ("pymysql", "pika", "kafka", "dns")} <= sent.files.keys()
     assert f"pymongo=={distributions.installed('pymongo').version}" in sent.to_fetch
 
 
-def test_a_missing_client_is_told_with_its_extra(without_pika):
+def test_a_missing_client_is_reported_with_the_extra_to_install(without_pika):
     bundle.demand_clients([profile_with("mysql")])
     with pytest.raises(Refusal, match=r"needs the package pika<2,>=.* extra `rabbitmq`\. Install it there: "):
         bundle.demand_clients([profile_with("mysql", "rabbitmq")])
@@ -92,7 +92,7 @@ print(*sys.modules)
 
 
 @pytest.mark.parametrize("key", CLIENTS)
-def test_a_teams_own_folder_of_that_name_needs_no_such_store(key, tmp_path, monkeypatch):
+def test_a_teams_folder_that_is_named_after_a_store_does_not_require_that_store(key, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "holdfast.yaml").touch()
     body = {"promises": [key]}

@@ -1,4 +1,4 @@
-"""What a failover of a store tells of its customers, and when it is refused."""
+"""How the downtime of a store's failover is measured, and when the failover is refused."""
 
 from __future__ import annotations
 
@@ -28,7 +28,9 @@ def lost_master(refused: float, uncopied: float) -> Any:
     """Writes fail for so many seconds, and no replica has them for so many more."""
     since = FAULT + refused
     found = attempts(CACHE, refused)
-    run = ended([replace(one, outcome="uncopied") if since <= one.start < since + uncopied else one for one in found])
+    run = ended(
+        [replace(write, outcome="uncopied") if since <= write.start < since + uncopied else write for write in found]
+    )
     traffic = CacheWriters(run, "l", CACHE, run.journal, who="programs", written="writes")
     incident = seen_by(happened(MasterFailover(NO_WORLD, traffic, views.POD, views.CACHE)))
     incident.world.incident, incident.world.find_incident = incident, lambda _: incident
@@ -36,24 +38,24 @@ def lost_master(refused: float, uncopied: float) -> Any:
     return incident
 
 
-def test_customers_of_a_cache_wait_until_a_write_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cache_downtime_ends_when_a_write_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
     shown: list[PublishedOutage] = []
     monkeypatch.setattr(PublishedOutage, "attach", lambda outage: shown.append(outage))
     incident = lost_master(2.2, 5)
     figures = dict(incident.judge(30).figures)
     publish(incident.traffic, struck=True)
-    assert [(one.least, one.most) for one in shown] == [pytest.approx((2.2, 2.2), abs=0.2)]
-    assert figures["programs away"].startswith("2.")
+    assert [(outage.least, outage.most) for outage in shown] == [pytest.approx((2.2, 2.2), abs=0.2)]
+    assert figures["downtime of programs"].startswith("2.")
     assert int(figures["written without a replica"]) > 0
 
 
-def test_a_write_without_a_replica_is_accepted_in_time_and_a_refused_one_is_not() -> None:
+def test_an_unreplicated_write_counts_as_available_but_a_rejected_one_does_not() -> None:
     demand_writes_again(lost_master(2, 40).world, "cache", 30)
     with raises_explained(Broken, headline="The cache did not accept.*data.*in time"):
         demand_writes_again(lost_master(42, 0).world, "cache", 30)
 
 
-def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any) -> None:  # noqa: F811
+def test_cordoned_nodes_cause_a_refusal_before_the_warm_up(world: Any) -> None:  # noqa: F811
     cluster = world.installation.cluster
     cluster.put("nodes", machine("one") | {"spec": {"unschedulable": True}})
     with pytest.raises(Refusal, match="kubectl uncordon one") as refusal:

@@ -1,4 +1,4 @@
-"""Real servers: nothing is written on a way in that leads to a server outside the store."""
+"""Nothing is written through an endpoint that routes to a server outside the store. These tests use real servers."""
 
 from __future__ import annotations
 
@@ -34,9 +34,9 @@ def two_stores(cluster: Namespace, name: str) -> Namespace:
 
 @pytest.mark.parametrize(
     ("behind", "told"),
-    [(["neighbour-0"], "none of its members"), (["redis-0", "neighbour-0"], "also to neighbour-0")],
+    [(["neighbour-0"], "not a member of the store"), (["redis-0", "neighbour-0"], "also to neighbour-0")],
 )
-def test_a_way_to_another_redis(apart: Servers, behind: list[str], told: str) -> None:
+def test_an_endpoint_that_routes_to_another_redis_is_rejected(apart: Servers, behind: list[str], told: str) -> None:
     cluster = two_stores(namespace(ADDRESSES[:1]), "redis")
     cluster.serve("other", *behind)
     cache = apart.cache(cluster, writes_to=["own", "other"])
@@ -45,21 +45,23 @@ def test_a_way_to_another_redis(apart: Servers, behind: list[str], told: str) ->
             use()
 
 
-def test_a_proxy_that_does_not_say_which_server_answers(apart: Servers) -> None:
+def test_a_proxy_that_hides_the_server_behind_it_is_rejected(apart: Servers) -> None:
     cluster, port = two_stores(namespace(ADDRESSES[:1]), "redis"), free_port(PROXY)
     cluster.proxy("proxy", port)
     apart.start(PROXY, port, f'{SIGN_IN}rename-command INFO ""')
-    with raises_explained(Unknown, observation="not pass INFO"):
+    with raises_explained(Unknown, observation="not forward INFO"):
         apart.cache(cluster, writes_to=["own", f"proxy:{port}"]).try_out()
 
 
 @pytest.mark.parametrize("keys", [{"service": "proxy"}, {"service": "own", "writes_to": ["own", "proxy"]}])
-def test_a_way_to_another_postgresql(members: Any, tmp_path: Path, keys: dict[str, Any]) -> None:
+def test_an_endpoint_that_routes_to_another_postgresql_is_rejected(
+    members: Any, tmp_path: Path, keys: dict[str, Any]
+) -> None:
     cluster = Namespace()
     cluster.run("db", ADDRESSES[1:], {})  # the primary at the first address is not in the profile
     cluster.serve("own", "db-0")
     cluster.proxy("proxy", members.port)
     with haproxy(tmp_path, PROXY, members.port, f"server other {ADDRESSES[0]}:{members.port}"):
         database = members.within(cluster, tmp_path, replicas=1, **keys).installation.database
-        with raises_explained(Unknown, observation="none of its members"), postgres_lab.writing(database):
+        with raises_explained(Unknown, observation="not a member of the store"), postgres_lab.writing(database):
             pass

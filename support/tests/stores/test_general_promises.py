@@ -1,4 +1,4 @@
-"""Which scenarios of features/database and features/queue a store of each shape gets."""
+"""Which scenarios of features/database and features/queue apply to each store topology."""
 
 import pytest
 import yaml
@@ -22,7 +22,7 @@ def promised(tmp_path, folder, stores, consents=frozenset()):
     body = {"promises": [folder], "cluster": {"namespace": "own"}, **stores}
     profile, found = load_profile(written(tmp_path, yaml.safe_dump(body))), set()
     for file in sorted((shipped_dir() / "features" / folder).glob("*.feature")):
-        for tags in ({*map(str, one.effective_tags)} for one in read(file).walk_scenarios()):
+        for tags in ({*map(str, scenario.effective_tags)} for scenario in read(file).walk_scenarios()):
             lacking = any(profile.lacking(need.name.removeprefix("needs.")) for need in needs(tags))
             found |= set() if lacking or tags & CONSENTS - consents else {*promise_ids(tags)}
     return found
@@ -41,7 +41,7 @@ def test_an_older_profile_gains_no_scenario_whatever_it_allows(tmp_path, stores,
     assert promised(tmp_path, "database", stores, CONSENTS) == ids
 
 
-def test_a_new_key_and_a_consent_bring_the_partition_and_the_drain(tmp_path):
+def test_a_new_key_and_an_opt_in_enable_the_partition_and_drain_scenarios(tmp_path):
     stores = {"etcd": {"registry": {**THREE, "all_faults": True}}}
     assert promised(tmp_path, "database", stores) == WITH_A_LEADER
     assert promised(tmp_path, "database", stores, CONSENTS) == {
@@ -62,7 +62,7 @@ def test_a_new_key_and_a_consent_bring_the_partition_and_the_drain(tmp_path):
     ],
     ids=["alone", "fixed primary", "leaderless", "queue", "queue alone"],
 )
-def test_a_kind_with_all_promises_gets_those_of_its_shape(tmp_path, monkeypatch, traits, entry, ids):
+def test_a_kind_with_all_promises_gets_those_that_fit_its_topology(tmp_path, monkeypatch, traits, entry, ids):
     from holdfast_etcd.kind import EtcdSection
 
     for name, value in {"all_promises": True, **traits}.items():

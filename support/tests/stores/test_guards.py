@@ -1,4 +1,4 @@
-"""Which faults reach the primary of a real Redis that is at risk, whatever they were aimed at."""
+"""The guards refuse any fault that would hit the primary of an unsafe Redis, whatever the fault's declared target."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def judged(world: Any, fault: Any, code: str) -> None:
         harmless(world, fault)
 
 
-def test_a_drain_of_everybody_spares_a_primary_that_is_not_among_the_systems_pods(servers: Servers) -> None:
+def test_a_full_drain_is_refused_if_it_would_also_evict_an_unsafe_primary(servers: Servers) -> None:
     world = watched(servers, "")
     drain = NodeDrained(fake(run="run", source=None), "one", SPACE, ["web-0"], 60)
     judged(world, drain, "")
@@ -38,7 +38,7 @@ def test_a_drain_of_everybody_spares_a_primary_that_is_not_among_the_systems_pod
     judged(world, drain, "redis-no-aof")
 
 
-def test_a_sentinel_beside_the_master_may_be_hit(servers: Servers) -> None:
+def test_a_sentinel_in_the_masters_pod_may_be_hit(servers: Servers) -> None:
     world = watched(servers, "")
     for place, code in ((SIDECAR, ""), (SERVER, "redis-no-aof")):
         judged(world, ProcessesKilled(place, []), code)
@@ -53,7 +53,7 @@ def test_a_master_that_is_cut_off_from_its_sentinels_is_replaced_while_clients_r
         judged(world, PodsCutOff(fake(), SPACE, ["redis-0"], 60, "cut off", both_ways(1, addresses=others)), code)
 
 
-def test_a_silence_that_a_liveness_probe_ends_is_a_crash(servers: Servers) -> None:
+def test_a_hang_that_trips_the_liveness_probe_counts_as_a_crash(servers: Servers) -> None:
     servers.replicate("", ADDRESSES[:1])
     world = servers.within(namespace(ADDRESSES[:1]))
     (container,) = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
@@ -70,13 +70,15 @@ def test_a_silence_that_a_liveness_probe_ends_is_a_crash(servers: Servers) -> No
         judged(world, cut, of_cut)
 
 
-def test_a_replica_that_nothing_would_start_again_is_spared(servers: Servers) -> None:
+def test_a_replica_that_would_not_be_restarted_is_not_hit(servers: Servers) -> None:
     world = watched(servers, "appendonly yes")
     world.installation.cache.failover_blocked = lambda: "the failover is paused"
     judged(world, PodsKilled(SPACE, ["redis-1"]), "failover-paused")
 
 
-def test_a_store_that_would_lose_its_data_gets_no_release(servers: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_rollout_is_refused_if_the_store_would_lose_its_data(
+    servers: Servers, monkeypatch: pytest.MonkeyPatch
+) -> None:
     world = watched(servers, "")
     world.traffic = fake()
     for name in ("begin_to_count", "injector"):
@@ -85,7 +87,9 @@ def test_a_store_that_would_lose_its_data_gets_no_release(servers: Servers, monk
         rollout._roll_out(world, "a new version", {}, part="sessions")
 
 
-def test_a_store_may_refuse_what_waits_for_its_pods_to_end(servers: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_store_may_refuse_faults_that_wait_for_its_pods_to_terminate(
+    servers: Servers, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def refuse(_: object, pods: Any) -> None:
         raise Refusal(f"{pods[0].name} would not end.", "", ExitCode.UNSAFE_TARGET)
 
@@ -107,7 +111,7 @@ def test_a_companion_that_keeps_data_is_guarded_as_a_primary(servers: Servers, m
     judged(world, kill, "redis-no-aof")
 
 
-def test_every_data_folder_must_be_on_a_claim(servers: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_data_directory_must_be_on_a_pvc(servers: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
     cache = watched(servers, "").installation.cache
     for body in cache.system.parts.bodies(cache.name):
         spec = cache.system.cluster.objects["pods", SPACE, body["metadata"]["name"]]["spec"]

@@ -1,4 +1,4 @@
-"""What discovery only guesses is marked as inferred, fails no check, and gives way to the servers' answers."""
+"""A finding that discovery only guesses is marked as inferred, fails no check, and is replaced by live settings."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_only_a_setting_that_was_read_fails_a_check(members: Members, tmp_path: 
 
 @pytest.mark.servers
 @pytest.mark.parametrize(("maxmemory", "down_after_s"), [("0", 20), ("100mb", 45)])
-def test_redis_s_live_settings_replace_guesses(tmp_path: Path, maxmemory: str, down_after_s: int) -> None:
+def test_live_redis_settings_replace_guesses(tmp_path: Path, maxmemory: str, down_after_s: int) -> None:
     settings = f"maxmemory {maxmemory}\nmaxmemory-policy allkeys-lru"
     with running(tmp_path, settings, f"sentinel down-after-milliseconds mymaster {down_after_s}000") as servers:
         cache = servers.scenario().installation.cache
@@ -63,7 +63,7 @@ def test_redis_s_live_settings_replace_guesses(tmp_path: Path, maxmemory: str, d
         assert cache.findings(Deadline(HUNG_S), Stops.NOTHING) == expected
 
 
-def test_rabbitmq_s_nodes_confirm_or_refute_guesses() -> None:
+def test_live_rabbitmq_nodes_confirm_or_refute_guesses() -> None:
     changing_name = as_guess(CHANGING_NAME.found("named after its pod"))
     assert verify_guess(changing_name, {"rabbit@localhost": "mq-5d9-x7"}, {}) == []
     (confirmed,) = verify_guess(changing_name, {"rabbit@mq-5d9-x7": "mq-5d9-x7"}, {})

@@ -1,4 +1,4 @@
-"""The writer beside a primary keeps its connection to a real PostgreSQL or Redis for as long as that works."""
+"""The write probe on a primary's node reuses its connection to a real PostgreSQL or Redis for as long as it works."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def traffic(members: Members, tmp_path: Path) -> Iterator[Any]:
 SESSIONS = "FROM pg_stat_activity WHERE usename = 'holdfast'"
 
 
-def test_postgres_is_written_to_on_a_connection_that_could_no_longer_be_opened(members: Members, traffic: Any) -> None:
+def test_the_postgres_probe_keeps_writing_when_new_connections_are_rejected(members: Members, traffic: Any) -> None:
     async def beside(write: Write) -> None:
         assert await write() == "ok"
         members.do("ALTER ROLE holdfast NOLOGIN")
@@ -88,7 +88,9 @@ def beside(cache: Any) -> Any:
     return traffic.running_probes.extra_runs[-1]
 
 
-def test_redis_is_written_to_on_one_connection_without_a_replica_until_it_refuses(servers: Servers, cache: Any) -> None:
+def test_the_redis_probe_writes_on_one_connection_until_the_master_requires_a_replica(
+    servers: Servers, cache: Any
+) -> None:
     run, master = beside(cache), ADDRESSES[0]
 
     async def do(*words: str) -> Any:

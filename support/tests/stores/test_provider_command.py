@@ -1,4 +1,4 @@
-"""The owner's command as a real process: how it ends, and what is shown of it."""
+"""The profile's failover command runs as a real process: how it is terminated, and how its output is shown."""
 
 from __future__ import annotations
 
@@ -37,15 +37,15 @@ def runs(pid: int) -> bool:
 
 
 @pytest.mark.process
-def test_no_shell_reads_it_and_it_has_no_input(tmp_path):
+def test_the_command_runs_without_a_shell_or_stdin(tmp_path):
     assert finished(["touch", "a b; $HOME"], tmp_path).code == 0
-    assert [one.name for one in tmp_path.iterdir()] == ["a b; $HOME"]
+    assert [path.name for path in tmp_path.iterdir()] == ["a b; $HOME"]
     asking = finished(["sh", "-c", "echo sure? >&2; read answer || exit 7"], tmp_path)
     assert (asking.code, asking.output()) == (7, "sure?")
 
 
 @pytest.mark.process
-def test_one_that_hangs_is_killed_with_its_children(tmp_path):
+def test_a_hanging_command_is_killed_with_its_children(tmp_path):
     command = Command(["sh", "-c", "(trap '' TERM; exec sleep 600) & echo $! > child; wait"], tmp_path)
     child = child_in(tmp_path)
     command.end()
@@ -54,7 +54,7 @@ def test_one_that_hangs_is_killed_with_its_children(tmp_path):
 
 
 @pytest.mark.process
-def test_it_does_not_outlive_a_killed_run(tmp_path):
+def test_the_command_does_not_outlive_a_killed_run(tmp_path):
     start = "from holdfast.failover.external.command import Command"
     code = f"{start}; import sys; command = Command({WITH_A_CHILD}, '.'); sys.stdin.read()"
     with subprocess.Popen([sys.executable, "-c", code], cwd=tmp_path, stdin=subprocess.PIPE) as run:
@@ -65,7 +65,7 @@ def test_it_does_not_outlive_a_killed_run(tmp_path):
 
 
 @pytest.mark.process
-def test_what_a_finished_one_has_started_goes_on(tmp_path):
+def test_background_processes_of_a_finished_command_keep_running(tmp_path):
     finished(["sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $! > child"], tmp_path)
     child = child_in(tmp_path)
     assert runs(child)
@@ -73,7 +73,7 @@ def test_what_a_finished_one_has_started_goes_on(tmp_path):
 
 
 @pytest.mark.process
-def test_of_much_output_the_last_whole_lines_are_kept(tmp_path):
+def test_long_output_is_cut_to_its_last_complete_lines(tmp_path):
     lines = finished(["sh", "-c", "seq 100000 200000"], tmp_path).output().splitlines()
     assert lines[-1] == "200000"
     assert 1000 < len(lines) < 10000
@@ -110,7 +110,7 @@ def test_no_secret_is_shown(words, variables, printed):
     assert "sesame" not in without_secrets(printed, ["cloud", *words], variables)
 
 
-def test_the_output_still_tells_what_is_wrong():
+def test_redacted_output_still_shows_the_error():
     words, printed = (
         ["aws", "--db-instance-identifier", "orders"],
         "--db-instance-identifier: orders is not in eu-west-1",

@@ -1,4 +1,4 @@
-"""A provider's failover between two real servers behind a name that moves: what proves it, and what does not."""
+"""What counts as proof of a provider's failover, with two real servers behind a host name that the test redirects."""
 
 from __future__ import annotations
 
@@ -45,9 +45,9 @@ class Name(NearObserver):
         self._file, self._turn = file, itertools.count()
         file.write_text(OLD)
 
-    def _resolved(self, place: str) -> str:
+    def _resolved(self, host: str) -> str:
         found = self._file.read_text().split()
-        return place.replace(HOST, found[next(self._turn) % len(found)])
+        return host.replace(HOST, found[next(self._turn) % len(found)])
 
 
 class Hasty:
@@ -95,7 +95,7 @@ def fault(store: Any, folder: Path, script: str, patience: float = 5000.0, **mor
 
 def proof_of(made: ProviderFailoverFault) -> str:
     made.inject(NOTHING)
-    return made.verify_injected(NOTHING, 0).partition("; after, ")[2]
+    return made.verify_injected(NOTHING, 0).partition(" to ")[2]
 
 
 def redis(servers: Servers, address: str, command: str) -> str:
@@ -107,7 +107,7 @@ def incident(store: Any, made: ProviderFailoverFault) -> provider.ProviderFailov
 
 
 @pytest.mark.servers
-def test_a_promoted_postgres_behind_the_name_proves_it(tmp_path):
+def test_a_promoted_postgres_behind_the_host_name_proves_the_failover(tmp_path):
     with running() as members:
         account = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
         database = store_at(tmp_path, "postgres", members.port, account=account)
@@ -139,13 +139,13 @@ def test_a_command_that_blocks_after_the_failover_is_ended_and_the_proof_stands(
     assert proof_of(made).startswith("the primary")
 
 
-def test_a_name_that_stays_on_the_demoted_server_is_the_cause(cache, servers, tmp_path):
+def test_a_host_name_that_still_points_to_the_demoted_server_is_the_cause(cache, servers, tmp_path):
     script = f"{redis(servers, NEW, 'replicaof no one')}; {redis(servers, OLD, f'replicaof {NEW} {servers.port}')}"
     made = fault(cache, tmp_path, script)
     assert proof_of(made).startswith("a replica")
     (cause,) = incident(cache, made).misled()
-    assert cause.startswith("the address leads to a replica")
-    assert "it stays on the former primary" in cause
+    assert cause.startswith("the address points to a replica")
+    assert "still the former primary" in cause
 
 
 @pytest.mark.parametrize("promoted", [True, False], ids=["a replica that lags", "an empty server"])
@@ -170,7 +170,7 @@ def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, 
             provider.demand_nothing_wrong(world, "cache")
 
 
-def test_silence_proves_it_only_beyond_the_promised_time(cache, tmp_path):
+def test_downtime_proves_the_failover_only_if_it_exceeds_the_limit(cache, tmp_path):
     def silent_for(seconds: float) -> ProviderFailoverFault:
         def meanwhile(now: float) -> None:
             (tmp_path / "name").write_text("127.0.0.1" if 5 < now < 5 + seconds else OLD)
@@ -179,13 +179,14 @@ def test_silence_proves_it_only_beyond_the_promised_time(cache, tmp_path):
 
     with pytest.raises(FaultFailed, match="changed nothing"):
         proof_of(silent_for(3))
-    assert proof_of(silent_for(8)).startswith("no answer for more than 4 s")
+    assert proof_of(silent_for(8)).startswith("no response for more than 4 s")
 
 
 @pytest.mark.parametrize(
-    ("ending", "told"), [("exit 3", "failed with exit code 3"), ("sleep 600", "hangs"), ("true", "changed nothing")]
+    ("ending", "told"),
+    [("exit 3", "failed with exit code 3"), ("sleep 600", "hung and was killed"), ("true", "changed nothing")],
 )
-def test_a_command_without_effect_is_unknown_with_its_output_and_no_secret(cache, tmp_path, ending, told):
+def test_a_command_without_effect_is_inconclusive_and_shows_its_redacted_output(cache, tmp_path, ending, told):
     script = f"echo denied for $0; touch done; {ending}"
     made = fault(cache, tmp_path, script, 20, meanwhile=lambda _: until((tmp_path / "done").exists, "done"))
     with pytest.raises(FaultFailed, match=told) as raised:
@@ -194,17 +195,17 @@ def test_a_command_without_effect_is_unknown_with_its_output_and_no_secret(cache
     assert PASSWORD not in f"{raised.value} {made!r}"
 
 
-def test_a_command_that_fails_half_way_is_unknown_and_says_what_it_has_left(cache, servers, tmp_path):
+def test_a_command_that_fails_halfway_is_inconclusive_and_reports_the_resulting_state(cache, servers, tmp_path):
     made = fault(cache, tmp_path, f"point {NEW}; exit 1")
-    with raises_explained(FaultFailed, headline="exit code 1", observation=f"at {HOST} now a replica"):
+    with raises_explained(FaultFailed, headline="exit code 1", observation=f"{HOST} is now: a replica"):
         made.inject(NOTHING)
 
 
-def test_a_name_that_takes_turns_proves_nothing(cache, servers, tmp_path):
+def test_a_host_name_that_alternates_between_servers_is_not_failed_over(cache, servers, tmp_path):
     servers.do(NEW, "REPLICAOF", "NO", "ONE")
     with pytest.raises(FaultFailed, match="changed nothing"):
         fault(cache, tmp_path, f"point {OLD} {NEW} {NEW}", 20).inject(NOTHING)
-    with pytest.raises(Refusal, match="does not lead to one and the same primary"):
+    with pytest.raises(Refusal, match="does not consistently point to one primary"):
         fault(cache, tmp_path, "true")
 
 
@@ -219,11 +220,11 @@ def test_a_reader_endpoint_is_not_failed_over(cache, tmp_path):
     [
         ({}, "", f"does not name {HOST} under `allow.fail_over`"),
         ({"allow": {"test_data": {HOST: "Only data."}}}, "", "under `allow.fail_over`"),
-        (ALLOWED | {"stop_when": {"health": {"url": "http://shop/health"}}}, "", "cannot be taken back"),
+        (ALLOWED | {"stop_when": {"health": {"url": "http://shop/health"}}}, "", "cannot be undone"),
         (ALLOWED, "1", "with --in-cluster"),
     ],
 )
-def test_it_is_skipped_with_the_reason(tmp_path, monkeypatch, more, variable, why):
+def test_a_skipped_failover_gives_the_reason(tmp_path, monkeypatch, more, variable, why):
     monkeypatch.setenv(IN_CLUSTER_VARIABLE, variable)
     world = over(Namespace(), NearObserver(), profile_in(tmp_path, **more))
     assert why in Needs(NOTHING, NOTHING, world.suite.profile).lacking(needs(["needs.redis.fail_over"]))
@@ -248,6 +249,6 @@ def test_a_website_is_judged_under_the_failover_and_the_owner_is_warned(tmp_path
     sentence = worded_for(Subject(store="store"), profile, "the database or cache that it uses crashes")
     assert sentence == 'the cache "store" that it uses is failed over by its provider'
     told = opt_in.warning(profile.stores["store"])
-    assert f"fail {HOST} over with `cloud` (which is missing" in told
-    assert "cannot be taken back" in told
+    assert f"failover of {HOST} with `cloud` (which is missing" in told
+    assert "cannot be undone" in told
     assert "sesame" not in told

@@ -34,14 +34,14 @@ def again(reads, writes=SENT):
 
 def test_a_pause_is_kept_by_its_upper_bound_and_broken_by_its_lower():
     again(polls(SENT, 59.8))
-    with raises_explained(Unknown, headline=r"inconclusive.*no new message.* 59\.99 to 60\.01 s"):
+    with raises_explained(Unknown, headline=r"could not verify.*no new message.* 59\.99 to 60\.01 s"):
         again(polls(SENT, 59.9))
     with raises_explained(Broken, headline=r"no new message.* 60\.09 to 60\.11 s, promised 60 s"):
         again(polls(SENT, 60.0))
 
 
-def test_readers_that_never_come_back_are_broken_and_the_cause_is_blamed():
-    world = world_of(SENT, [replace(one, error="no leader" * (one.start > FAULT)) for one in polls(SENT, 999)])
+def test_consumers_that_never_recover_break_the_promise_with_a_cause():
+    world = world_of(SENT, [replace(poll, error="no leader" * (poll.start > FAULT)) for poll in polls(SENT, 999)])
     world.incident.hindrances = [cause := Rule("no-copy", "Add one.").found("the messages have no copy").of("jobs")]
     with pytest.raises(AssertionError) as caught:
         readers.demand_messages_again(world, "queue", 60)
@@ -54,8 +54,8 @@ def test_readers_that_never_come_back_are_broken_and_the_cause_is_blamed():
 
 def test_messages_from_before_the_fault_do_not_show_that_readers_are_back():
     """They get those late, and then the observation ends."""
-    late = [replace(one, start=one.start + 5, end=one.end + 5) for one in polls(SENT[:300])]
-    with raises_explained(Unknown, headline="not over"):
+    late = [replace(poll, start=poll.start + 5, end=poll.end + 5) for poll in polls(SENT[:300])]
+    with raises_explained(Unknown, headline="no recovery observed"):
         again(late)
 
 
@@ -77,7 +77,7 @@ def test_readers_that_stop_when_the_lost_member_is_back_break_the_promise(monkey
         readers.demand_in_order(world, "queue")
 
 
-def test_senders_go_on_after_a_broken_promise_while_the_fault_lasts(monkeypatch):
+def test_producers_continue_after_a_broken_promise_while_the_fault_lasts(monkeypatch):
     """The ledger needs what they confirm after its end."""
     incident = world_of(sent(999.0), polls(SENT)).incident
     incident.ends_early, incident.traffic.goes_on, incident.traffic.journal = True, True, None
@@ -88,27 +88,27 @@ def test_senders_go_on_after_a_broken_promise_while_the_fault_lasts(monkeypatch)
     assert (incident.given_up, incident.traffic.journal) == (True, None)
 
 
-def test_a_message_that_comes_again_and_again_is_no_progress():
+def test_redelivery_of_the_same_message_is_not_progress():
     reads = polls(SENT)
-    stuck = [one if one.start < FAULT else replace(one, consumed=reads[0].consumed) for one in reads]
+    stuck = [poll if poll.start < FAULT else replace(poll, consumed=reads[0].consumed) for poll in reads]
     with raises_explained(Broken, headline="at least 89"):
         again(stuck)
     assert deliveries.repeats(History([ObservedAttempts(stuck, 0.0)])) == 900
 
 
 def test_one_partition_that_is_stuck_is_not_hidden_by_another():
-    writes = [replace(one, key=f"p{one.seq % 2}") for one in SENT]
+    writes = [replace(write, key=f"p{write.seq % 2}") for write in SENT]
     with raises_explained(Broken, headline=r"no new message for 70\."):
         again([*polls(writes[::2]), *polls(writes[1::2], 70.0)], writes)
 
 
 @pytest.mark.parametrize(("silent", "told"), [(999.0, "no message was delivered"), (40.0, "inconclusive")])
-def test_readers_that_got_nothing_before_the_fault_say_nothing(silent, told):
+def test_consumers_that_received_nothing_before_the_fault_are_inconclusive(silent, told):
     with raises_explained(Unknown, headline=told):
         again(polls(SENT, silent, since=0.0))
 
 
-def test_without_a_reader_nothing_is_known_of_readers():
+def test_the_result_is_inconclusive_without_a_consumer():
     world = world_of(SENT, polls(SENT))
     world.traffic.consumers = ()
     with raises_explained(Unknown, headline="a reader takes the messages from the queue"):
@@ -123,12 +123,12 @@ def delivered(monkeypatch, reads, kept=SENT):
     return figures
 
 
-def test_repeats_are_counted_and_what_readers_have_not_reached_is_not_lost(monkeypatch):
+def test_redeliveries_are_counted_and_the_backlog_is_not_reported_as_lost(monkeypatch):
     reads = polls(SENT)[100:500]
-    assert delivered(monkeypatch, [*reads, *reads[:3]]) == {"accepted": "1150", "came again": "3"}
+    assert delivered(monkeypatch, [*reads, *reads[:3]]) == {"accepted": "1150", "redelivered": "3"}
 
 
-def test_the_first_line_of_a_loss_has_its_count(monkeypatch):
+def test_the_headline_gives_the_number_of_lost_messages(monkeypatch):
     kept = [*SENT[:400], *SENT[412:]]
     with pytest.raises(AssertionError) as caught:
         delivered(monkeypatch, polls(kept), kept)
@@ -137,19 +137,19 @@ def test_the_first_line_of_a_loss_has_its_count(monkeypatch):
     assert found.figure == "12 of 1150 missing"
 
 
-def test_a_stored_message_that_the_readers_have_passed_over_is_not_delivered(monkeypatch):
+def test_a_stored_message_that_consumers_skipped_counts_as_undelivered(monkeypatch):
     reads = polls(SENT)
     with pytest.raises(AssertionError) as caught:
         delivered(monkeypatch, [*reads[:400], *reads[401:]])
     assert "1 of the 1150" in caught.value.explanation.headline
     assert "direct-000400" in caught.value.explanation.observations[0]
-    with raises_explained(Unknown, headline=" 1 attempts.*not recorded"):
+    with raises_explained(Unknown, headline=" 1 requests.*not recorded"):
         delivered(monkeypatch, [*reads[:400], replace(reads[400], outcome="info", consumed=()), *reads[401:]])
 
 
-def test_a_queue_that_promises_no_order_is_not_judged_by_one(monkeypatch):
+def test_order_is_not_checked_for_a_queue_that_does_not_guarantee_it(monkeypatch):
     monkeypatch.setattr(readers, "any_store_of", lambda *_: SimpleNamespace(checkers=()))
-    with pytest.raises(Skipped, match="promises no order"):
+    with pytest.raises(Skipped, match="does not guarantee the order"):
         readers.demand_in_order(world_of(SENT, polls(SENT)), "queue")
 
 
@@ -161,4 +161,4 @@ def test_the_readers_pause_is_published_under_the_promise_of_its_step(monkeypatc
     step = {"name": "Then readers", "status": "passed", "parameters": [{"name": PROMISE_PARAMETER, "value": "QU-104"}]}
     (failure,) = failures_of({"name": "A crash", "status": "passed", "steps": [step]}, tmp_path)
     assert (failure.promise, failure.verdict) == ("QU-104", "kept")
-    assert line_of(failure) == labelled(OUTAGE, "readers: away for 20.09 to 20.11 s, promised 60 s")
+    assert line_of(failure) == labelled(OUTAGE, "readers: down for 20.09 to 20.11 s, promised 60 s")

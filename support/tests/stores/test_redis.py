@@ -1,4 +1,4 @@
-"""Real Redis servers and Sentinels: what a crash would cost, and whether the suite is kept out or a promise broken."""
+"""Persistence risks, and the difference between denied access and downtime, on real Redis servers and Sentinels."""
 
 from __future__ import annotations
 
@@ -51,15 +51,15 @@ def test_an_append_only_file_is_enough(tmp_path: Path, more: str) -> None:
 
 
 @pytest.mark.servers
-def test_an_append_only_file_that_goes_with_its_pod_is_a_risk(tmp_path: Path) -> None:
+def test_an_append_only_file_outside_a_persistent_volume_is_a_risk(tmp_path: Path) -> None:
     with running(tmp_path, "appendonly yes") as servers:
         system = servers.scenario().installation
         system.cluster.objects["pods", SPACE, "redis-1"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
         (risk,) = system.cache.risks(Deadline(1))
-    assert risk.startswith("redis-1 has its append-only file on no persistent volume")
+    assert risk.startswith("redis-1 does not keep its append-only file on a persistent volume")
 
 
-def test_without_a_ready_server_nothing_is_known_of_its_settings(tmp_path: Path) -> None:
+def test_the_settings_check_is_inconclusive_without_a_ready_server(tmp_path: Path) -> None:
     world = Servers(tmp_path, ExitStack()).scenario()
     for name in ("redis-0", "redis-1"):
         world.installation.cluster.delete("pods", name, SPACE)
@@ -71,14 +71,14 @@ def test_without_a_ready_server_nothing_is_known_of_its_settings(tmp_path: Path)
 @pytest.mark.parametrize(
     ("settings", "entry", "observation", "remedy"),
     [
-        ("", {"password": "passwords/wrong"}, "redis-0 .*not accept.*WRONGPASS", "key `password`"),
-        ("", {"password": ""}, "redis-0 wants a password", "key `password`"),
-        ('requirepass ""', {}, "wants no password", "Remove.*`password`"),
+        ("", {"password": "passwords/wrong"}, "redis-0 .*not accept.*WRONGPASS", "Set `password`"),
+        ("", {"password": ""}, "redis-0 requires a password", "Set `password`"),
+        ('requirepass ""', {}, "has no password configured", "Remove.*`password`"),
         (f"user default off\nuser app on >{PASSWORD} +@all", {}, "", "ACL user `default`"),
         (f"user default on >{PASSWORD} ~* &* +@all -info", {}, "forbids a command", "ACL SETUSER"),
     ],
 )
-def test_a_server_that_turns_the_suite_away(
+def test_a_server_that_denies_access_is_reported_with_a_remedy(
     tmp_path: Path, settings: str, entry: dict[str, str], observation: str, remedy: str
 ) -> None:
     with running(tmp_path, settings) as servers:
@@ -93,12 +93,12 @@ def test_a_server_that_turns_the_suite_away(
 @pytest.mark.parametrize(
     ("settings", "entry", "observation", "remedy"),
     [
-        (f"requirepass {PASSWORD}", {}, "sentinel-0 wants a password", "key `sentinel.password`"),
-        (f"requirepass {PASSWORD}", {"password": "passwords/wrong"}, "WRONGPASS", "key `sentinel.password`"),
-        ("", {"master": "another"}, "no master.*name", "key `sentinel.master`"),
+        (f"requirepass {PASSWORD}", {}, "sentinel-0 requires a password", "Set `sentinel.password`"),
+        (f"requirepass {PASSWORD}", {"password": "passwords/wrong"}, "WRONGPASS", "Set `sentinel.password`"),
+        ("", {"master": "another"}, "no master.*name", "Set `sentinel.master`"),
     ],
 )
-def test_a_sentinel_that_turns_the_suite_away(
+def test_a_sentinel_that_denies_access_is_reported_with_a_remedy(
     tmp_path: Path, settings: str, entry: dict[str, Any], observation: str, remedy: str
 ) -> None:
     with (
@@ -109,19 +109,22 @@ def test_a_sentinel_that_turns_the_suite_away(
 
 
 @pytest.mark.servers
-def test_a_port_at_which_no_sentinel_listens(tmp_path: Path) -> None:
+def test_a_wrong_sentinel_port_is_reported(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
-        for port, told in ((free_port(), "refuses.*every pod"), (servers.port, "is no Sentinel")):
+        for port, told in ((free_port(), "refuses.*every pod"), (servers.port, "is not a Sentinel")):
             with raises_explained(AccessDenied, observation=told, remedy="`sentinel.port`"):
                 one_leads(servers.scenario({"port": port, "password": "passwords/right"}))
 
 
 @pytest.mark.servers
 @pytest.mark.parametrize("closed", [("port",), ("sentinel",), ("port", "sentinel")], ids=" and ".join)
-def test_a_network_policy_is_named(tmp_path: Path, closed: tuple[str, ...]) -> None:
+def test_a_blocking_network_policy_is_reported(tmp_path: Path, closed: tuple[str, ...]) -> None:
     with running(tmp_path) as servers:
         world = servers.scenario()
-        until(lambda: not any(one.misses_master for one in world.installation.cache.watchers()), "Sentinels connect")
+        until(
+            lambda: not any(sentinel.misses_master for sentinel in world.installation.cache.watchers()),
+            "Sentinels connect",
+        )
         world = servers.scenario()
         world.installation.cluster.deny_all()
         world.installation.observer.dropped = {getattr(servers, which) for which in closed}
@@ -130,7 +133,7 @@ def test_a_network_policy_is_named(tmp_path: Path, closed: tuple[str, ...]) -> N
 
 
 @pytest.mark.servers
-def test_two_masters_are_red_also_where_the_sentinels_cannot_be_reached(tmp_path: Path) -> None:
+def test_two_masters_break_the_promise_even_if_the_sentinels_are_unreachable(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
         NearObserver().ask_redis(ADDRESSES[1], servers.port, PASSWORD, [["REPLICAOF", "NO", "ONE"]])
         for dropped in (set(), {servers.sentinel}):
@@ -142,18 +145,18 @@ def test_two_masters_are_red_also_where_the_sentinels_cannot_be_reached(tmp_path
 
 @pytest.mark.servers
 @pytest.mark.parametrize("lost", [(0,), (1,), (0, 1), (2,)], ids=["master", "replica", "both", "sentinel"])
-def test_a_server_that_is_down_is_red(tmp_path: Path, lost: tuple[int, ...]) -> None:
+def test_a_server_that_is_down_breaks_the_promise(tmp_path: Path, lost: tuple[int, ...]) -> None:
     with running(tmp_path) as servers:
         for number in lost:
             servers.processes[number].kill()
             servers.processes[number].wait()
-        with raises_explained(Broken, headline="not certain who leads", observation="does not answer"):
+        with raises_explained(Broken, headline="do not agree on a single primary", observation="does not respond"):
             one_leads(servers.scenario())
 
 
 @pytest.mark.servers
-def test_a_server_that_hangs_is_not_taken_for_a_closed_door(tmp_path: Path) -> None:
+def test_a_hung_server_is_not_mistaken_for_denied_access(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
         servers.processes[1].send_signal(signal.SIGSTOP)
         disputes = servers.scenario().installation.cache.leadership(Deadline(1)).disputes
-    assert [text.partition(":")[0] for text in disputes] == ["redis-1 does not answer"]
+    assert [text.partition(":")[0] for text in disputes] == ["redis-1 does not respond"]

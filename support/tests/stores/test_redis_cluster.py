@@ -1,4 +1,4 @@
-"""A real Redis in Cluster mode: two shards, of which the second has the suite's keys."""
+"""A real Redis Cluster with two shards, the second of which holds the test keys."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def whole(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
         yield clustered(made)
 
 
-def test_the_shard_with_the_suite_s_keys_is_the_one_that_is_looked_at(whole: Servers) -> None:
+def test_the_view_covers_the_shard_with_the_test_keys(whole: Servers) -> None:
     cache = cache_of(whole)
     assert whole.do(NODES[0], "CLUSTER", "KEYSLOT", cache.key("any")) == shards.SLOT
     assert (cache.leading_pod().name, [pod.name for pod in cache.followers()]) == ("redis-1", ["redis-3"])
@@ -73,11 +73,11 @@ def test_the_writer_finds_the_master_of_its_slot_and_both_servers_are_read_back(
         assert verdict_of(read_back(cache, traffic, name), 1, 0).kept
 
 
-def test_a_profile_that_is_wrong_about_cluster_mode(whole: Servers, servers: Servers) -> None:
+def test_a_profile_that_is_wrong_about_cluster_mode_is_rejected(whole: Servers, servers: Servers) -> None:
     with raises_explained(AccessDenied, observation="is in Cluster mode", remedy="`cluster: true`"):
         whole.cache(namespace(NODES)).try_out()
     servers.replicate()
-    with raises_explained(AccessDenied, observation="not in Cluster mode", remedy="Remove the key `cluster`"):
+    with raises_explained(AccessDenied, observation="not in Cluster mode", remedy="Remove `cluster`"):
         servers.cache(namespace(), cluster=True).try_out()
 
 
@@ -92,7 +92,7 @@ def test_a_failover_and_the_loss_of_replicas_and_of_slots(servers: Servers) -> N
 
     servers.kill(2)
     until(lambda: "the shard of redis-0 has no online replica" in wrong_with(cache), "another shard's loss is seen")
-    assert wrong_with(cache)[0].startswith("redis-2 does not answer")
+    assert wrong_with(cache)[0].startswith("redis-2 does not respond")
 
     servers.kill(1)
     assert [pod.name for pod in cache.holders()] == ["redis-1", "redis-3"], "a silent server is still of its shard"
@@ -102,4 +102,4 @@ def test_a_failover_and_the_loss_of_replicas_and_of_slots(servers: Servers) -> N
 
     servers.do(NODES[0], "CLUSTER", "DELSLOTS", "0")
     until(lambda: "redis-0 has cluster_state:fail" in cache.try_out(), "a slot is missed")
-    assert "the servers do not agree on which of them has which slots" in cache.try_out()
+    assert "the servers disagree about which of them owns which hash slots" in cache.try_out()

@@ -63,12 +63,12 @@ def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, 
     assert failover_of(world).blame(30) == []
 
 
-def test_a_dead_replica_that_holds_nobody_up_is_not_blamed(servers):
+def test_a_dead_replica_that_delays_no_other_is_not_blamed(servers):
     world = with_sidecar(servers, DEAD_REPLICA + "sentinel parallel-syncs mymaster 99")
     assert failover_of(world).blame(30) == []
 
 
-def test_writes_refused_for_want_of_a_replica_are_a_cause(servers, monkeypatch):
+def test_noreplicas_errors_are_reported_as_a_cause(servers, monkeypatch):
     world = with_sidecar(servers)
     traffic = world.installation.cache.write()
     monkeypatch.setattr(MasterFailover, "fault", 0.0)
@@ -99,15 +99,15 @@ def test_a_second_master_is_blamed_instead_of_the_missing_replica(servers, monke
     servers.do(pair[1], "REPLICAOF", "NO", "ONE")
     servers.do(pair[0], "CONFIG", "SET", "min-replicas-to-write", "2")
     write(traffic)
-    assert "2 masters, and most Sentinels name redis-0" in str(failover.explain(ongoing_outage(traffic), 300))
+    assert "2 masters, and most Sentinels report redis-0" in str(failover.explain(ongoing_outage(traffic), 300))
     assert [finding.rule.code for finding in world.things.get(Blamed).findings] == ["redis-several-masters"]
 
 
-def test_keys_that_cannot_be_removed_are_named_by_their_run(servers, monkeypatch):
+def test_keys_that_cannot_be_removed_are_reported_with_their_run_prefix(servers, monkeypatch):
     caveats = []
     monkeypatch.setattr(keys, "attach_caveat", caveats.append)
     world = with_sidecar(servers)
     write(world.installation.cache.write())
     servers.do(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
     world.clean_ups.run()
-    assert f"begin with hf:{world.installation.run}- stay" in caveats[0]
+    assert f"begin with hf:{world.installation.run}- could not be deleted, and stay" in caveats[0]

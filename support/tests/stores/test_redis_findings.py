@@ -1,4 +1,4 @@
-"""A real Redis beside its manifests: where they differ the worse counts, and every reader has the same findings."""
+"""If a real Redis differs from its manifests, the riskier setting counts, and every caller gets the same findings."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def alone(servers: Servers, container: dict[str, Any], files: dict[str, str] | N
 
 
 def codes(world: Any, only: Stops | None = Stops.PRIMARY) -> list[str]:
-    return [one.rule.code for one in world.installation.cache.findings(Deadline(10), only)]
+    return [finding.rule.code for finding in world.installation.cache.findings(Deadline(10), only)]
 
 
 @pytest.mark.parametrize(
@@ -72,7 +72,7 @@ def codes(world: Any, only: Stops | None = Stops.PRIMARY) -> list[str]:
         (DIRECT, None, True),  # the file is read in the container
     ],
 )
-def test_a_server_that_would_start_without_its_file_is_red_and_not_crashed(
+def test_a_server_that_would_restart_without_aof_fails_the_check_and_is_not_crashed(
     servers: Servers, container: dict[str, Any], files: dict[str, str] | None, later: bool
 ) -> None:
     world = alone(servers, container, files, later=later)
@@ -98,18 +98,18 @@ def test_a_server_that_would_start_without_its_file_is_red_and_not_crashed(
         ({"command": ["sh", "-c", "redis-server /conf/r.conf --appendonly $AOF"]}, {"r.conf": "appendonly no"}, True),
     ],
 )
-def test_a_guess_from_the_manifests_is_no_ground_for_red(
+def test_a_guess_from_the_manifests_does_not_fail_the_check(
     servers: Servers, container: dict[str, Any], files: dict[str, str] | None, later: bool
 ) -> None:
     assert codes(alone(servers, container, files, later=later)) == []
 
 
 @pytest.mark.parametrize(("image", "found"), [("mirror.example/library/redis:7", 1), ("team/cache:1", 0)])
-def test_the_usual_image_without_arguments_starts_without_the_file(servers: Servers, image: str, found: int) -> None:
+def test_the_stock_image_without_arguments_starts_without_aof(servers: Servers, image: str, found: int) -> None:
     world = alone(servers, {"image": image}, {}, later=True)
     cache, ask = world.installation.cache, world.installation.cache.ask_server
     cache.ask_server = lambda *words: [
-        re.sub("config_file:.*", "config_file:", one) if isinstance(one, str) else one for one in ask(*words)
+        re.sub("config_file:.*", "config_file:", reply) if isinstance(reply, str) else reply for reply in ask(*words)
     ]
     assert codes(world) == ["redis-aof-off-at-start"] * found
 
@@ -123,7 +123,7 @@ def test_a_secret_that_is_mounted_over_the_file_hides_the_config_map(servers: Se
     assert codes(world) == []
 
 
-def test_an_account_that_may_not_list_config_maps_goes_by_the_server(servers: Servers) -> None:
+def test_live_settings_are_used_if_config_maps_cannot_be_listed(servers: Servers) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "port 6379"}, later=True)
     cluster, allowed = world.installation.cluster, world.installation.cluster.list
 
@@ -136,12 +136,12 @@ def test_an_account_that_may_not_list_config_maps_goes_by_the_server(servers: Se
     assert codes(world) == ["redis-aof-off-at-start"]
 
 
-def test_a_restart_that_would_evict_is_a_loss(servers: Servers) -> None:
+def test_a_restart_that_would_evict_keys_counts_as_data_loss(servers: Servers) -> None:
     file = "appendonly yes\nmaxmemory 500kb\nmaxmemory-policy allkeys-lru"
     assert codes(alone(servers, DIRECT, {"redis.conf": file}, later=False)) == ["redis-evicts-at-start"]
 
 
-def test_a_folder_of_the_node_does_not_outlast_the_deletion_of_every_pod(servers: Servers) -> None:
+def test_a_host_path_volume_does_not_survive_the_deletion_of_every_pod(servers: Servers) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "appendonly yes"}, later=False)
     assert codes(world, Stops.OUTAGE) == []
     spec = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]
@@ -149,7 +149,7 @@ def test_a_folder_of_the_node_does_not_outlast_the_deletion_of_every_pod(servers
     assert (codes(world), codes(world, Stops.OUTAGE)) == ([], ["data-not-on-volume"])
 
 
-def test_a_claim_beside_the_data_directory_does_not_keep_the_file(servers: Servers) -> None:
+def test_a_pvc_that_is_mounted_elsewhere_does_not_protect_the_aof(servers: Servers) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "appendonly yes"}, later=False)
     (container,) = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
     container["volumeMounts"][0]["mountPath"] = "/elsewhere"
@@ -182,7 +182,9 @@ def harmless(world: Any, fault: Any) -> None:
         'rename-command CONFIG ""',
     ],
 )
-def test_a_master_that_would_confirm_alone_breaks_that_promise_without_the_cut(servers: Servers, settings: str) -> None:
+def test_a_master_that_needs_no_replica_breaks_the_promise_before_any_partition(
+    servers: Servers, settings: str
+) -> None:
     world = watched(servers, f"appendonly yes\n{settings}", "RD-110")
     with raises_explained(Broken, headline="would be lost.*nothing.*stopped", observation="without any replica"):
         harmless(world, cut("redis-0", "10.0.0.9"))
@@ -197,7 +199,7 @@ def test_a_master_that_needs_a_replica_may_be_cut_off(servers: Servers, more: st
     assert codes(world, Stops.PARTITION) == []
 
 
-def test_a_need_for_a_replica_that_a_restart_would_forget_does_not_count(servers: Servers) -> None:
+def test_min_replicas_to_write_does_not_count_if_a_restart_would_reset_it(servers: Servers) -> None:
     world = watched(servers, "appendonly yes\nmin-replicas-to-write 1", "RD-110")
     declare(world.installation.cluster, DIRECT, {"redis.conf": "appendonly yes"})
     assert codes(world, Stops.PARTITION) == ["redis-writes-without-replica"]

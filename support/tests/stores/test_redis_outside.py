@@ -1,4 +1,4 @@
-"""A Redis outside the cluster: real servers on loopback that refuse CONFIG, behind a name that the test moves."""
+"""An external Redis, simulated by local servers that reject CONFIG, behind a host name that the test redirects."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def test_identity_and_ledger_follow_the_name_through_a_failover(servers: Servers
     servers.do(FIRST, "REPLICAOF", SECOND, str(servers.port))
 
     assert write(traffic)[1].startswith("READONLY")
-    assert cache.try_out() == [f"{HOST}:{servers.port} leads to a server that is read-only: {before.server}"]
+    assert cache.try_out() == [f"{HOST}:{servers.port} points to a server that is read-only: {before.server}"]
     with raises_explained(Unknown, headline="leads to no primary"):
         cache.read_back(traffic)
 
@@ -77,10 +77,10 @@ def test_identity_and_ledger_follow_the_name_through_a_failover(servers: Servers
 @pytest.mark.parametrize(("settings", "found"), [("", [rules.NO_SECOND_COPY]), ("appendonly yes", [])])
 def test_a_single_server_needs_an_append_only_file(servers: Servers, settings: str, found: list[Any]) -> None:
     alone(servers, settings)
-    assert [one.rule for one in Rented(servers).cache.findings(Deadline(5), Stops.PRIMARY)] == found
+    assert [finding.rule for finding in Rented(servers).cache.findings(Deadline(5), Stops.PRIMARY)] == found
 
 
-def test_without_consent_nothing_is_written_or_searched(servers: Servers) -> None:
+def test_nothing_is_written_or_scanned_without_the_opt_in(servers: Servers) -> None:
     alone(servers, "appendonly yes")
     cache = Rented(servers, consent=False).cache
     assert (cache.try_out(), cache.findings(Deadline(5)), cache.remove_own_data()) == ([], [], "")
@@ -92,15 +92,15 @@ def test_without_consent_nothing_is_written_or_searched(servers: Servers) -> Non
 
 
 @pytest.mark.parametrize("policy", ["noeviction", "allkeys-lru"])
-def test_a_full_server_is_red_and_gets_no_test_data(servers: Servers, policy: str) -> None:
+def test_a_full_server_fails_the_check_and_gets_no_test_data(servers: Servers, policy: str) -> None:
     alone(servers, f"maxmemory 1500kb\nmaxmemory-policy {policy}")
     cache = Rented(servers).cache
     assert not memory.throws_nothing_away().matches([memory.unwritten(cache.memory())])
-    with pytest.raises(Refusal, match="too little room"):
+    with pytest.raises(Refusal, match="too little free space"):
         begin_writing(cache)
 
 
-def test_only_our_keys_are_removed(servers: Servers) -> None:
+def test_only_test_keys_are_removed(servers: Servers) -> None:
     alone(servers)
     rented = Rented(servers)
     servers.do(FIRST, "SET", "hf:a-team:of:theirs", "1")
@@ -117,13 +117,13 @@ def test_only_our_keys_are_removed(servers: Servers) -> None:
     ("settings", "entry", "observation", "remedy"),
     [
         ("", {"password": "passwords/wrong"}, "not accept.*password", "`password`"),
-        ("", {"password": ""}, "wants a password", "`password`"),
+        ("", {"password": ""}, "requires a password", "`password`"),
         ("cluster-enabled yes\ncluster-port {bus}", {}, "is in Cluster mode", ""),
         (f"user app on >{PASSWORD} ~* +@all -@dangerous", {"user": "app"}, "", r"ACL SETUSER app \+info"),
         (f"user app on >{PASSWORD} ~app:* +@all", {"user": "app"}, "", "`key_prefix`"),
     ],
 )
-def test_a_refusal_has_its_remedy(
+def test_each_access_error_has_a_remedy(
     servers: Servers, settings: str, entry: dict[str, Any], observation: str, remedy: str
 ) -> None:
     alone(servers, settings.format(bus=free_port()))
@@ -131,9 +131,9 @@ def test_a_refusal_has_its_remedy(
         Rented(servers, **entry).cache.try_out()
 
 
-def test_silence_is_our_trouble_until_it_has_answered(servers: Servers) -> None:
+def test_no_response_counts_as_denied_access_until_the_server_has_responded_once(servers: Servers) -> None:
     cache = Rented(servers).cache
-    with raises_explained(AccessDenied, observation="does not answer"):
+    with raises_explained(AccessDenied, observation="does not respond"):
         cache.identity()
     alone(servers)
     cache.identity()
@@ -143,7 +143,7 @@ def test_silence_is_our_trouble_until_it_has_answered(servers: Servers) -> None:
 
 
 @pytest.mark.parametrize(("certified", "trusted"), [(FIRST, True), (SECOND, False)], ids=["its own", "another"])
-def test_tls_verifies_the_name(servers: Servers, certified: str, trusted: bool) -> None:
+def test_tls_verifies_the_host_name(servers: Servers, certified: str, trusted: bool) -> None:
     key, certificate = servers.folder / "key.pem", servers.folder / "certificate.pem"
     command = f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=a -keyout {key}"
     words = [*command.split(), "-addext", f"subjectAltName=IP:{certified}", "-out", str(certificate)]
@@ -155,5 +155,5 @@ def test_tls_verifies_the_name(servers: Servers, certified: str, trusted: bool) 
     if trusted:
         assert write(begin_writing(rented.cache)) == ("ok", rented.cache.identity().server)
     else:
-        with raises_explained(AccessDenied, remedy="name.*certificate has"):
+        with raises_explained(AccessDenied, remedy="name in its certificate"):
             rented.cache.identity()

@@ -1,4 +1,4 @@
-"""holdfast changes no key of a team's, and none that a run in another cluster still needs."""
+"""holdfast never changes an application's keys, or test keys that a run in another cluster still needs."""
 
 import pytest
 
@@ -31,7 +31,7 @@ def test_uninstall_removes_a_key_of_a_release_that_kept_no_record(servers, proof
     assert (here.cache.remove_own_data(), servers.do(FIRST, "DBSIZE")) == ("1 keys hf:*", 0)
 
 
-def test_uninstall_leaves_a_teams_keys_with_the_names_of_a_writers(servers):
+def test_uninstall_leaves_application_keys_that_are_named_like_test_keys(servers):
     alone(servers)
     cache = Rented(servers).cache
     ledger = begin_writing(cache).ledger
@@ -52,5 +52,5 @@ def test_trying_commands_in_the_cluster_overwrites_nothing(servers):
     servers.do(ONLY, "MSET", "hf:tried", "theirs", "hf:room", "theirs")
     cache.try_out()
     cache.demand_rights(cache.leading_pod())
-    assert memory._refusal(cache, cache.leading_pod()) == ""
+    assert memory._try_write(cache, cache.leading_pod()) == ""
     assert servers.do(ONLY, "MGET", "hf:tried", "hf:room") == ["theirs", "theirs"]

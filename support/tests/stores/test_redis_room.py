@@ -1,4 +1,4 @@
-"""A real Redis with a team's keys: holdfast's writers evict none of them, fill nothing, and take their own away."""
+"""On a real Redis, the write probes never evict an application's keys or fill the memory, and they clean up."""
 
 from __future__ import annotations
 
@@ -43,17 +43,17 @@ def keys(servers: Servers) -> tuple[int, int]:
 
 
 @pytest.mark.parametrize("policy", ["allkeys-lru", "volatile-ttl", "noeviction"])
-def test_nothing_is_written_where_the_room_is_scarce(servers: Servers, policy: str) -> None:
+def test_no_probe_starts_if_memory_is_low(servers: Servers, policy: str) -> None:
     cache = crowded(servers, 300_000, policy).installation.cache
     with raises_explained(
         Refusal, headline=r"Nothing was written.*data_loss", change=r"\[redis-memory-low\]"
     ) as refused:
         cache.write()
     assert (refused.value.exit_code, keys(servers)) == (ExitCode.UNSAFE_TARGET, (2000, 0))
-    assert "redis-memory-low" in [one.rule.code for one in cache.findings(Deadline(10))]
+    assert "redis-memory-low" in [finding.rule.code for finding in cache.findings(Deadline(10))]
 
 
-def test_nor_is_a_single_value(servers: Servers) -> None:
+def test_no_test_value_is_written_if_memory_is_low(servers: Servers) -> None:
     with pytest.raises(Refusal, match="redis-memory-low"):
         keep_value(crowded(servers, 300_000))
     assert keys(servers) == (2000, 0)
@@ -64,29 +64,29 @@ def test_the_limit_of_the_container_counts_as_well(servers: Servers) -> None:
     resident = facts_of(servers.do(ONLY, "INFO", "memory"))["used_memory_rss"]
     (container,) = system.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
     container["resources"] = {"limits": {"memory": resident}}
-    with pytest.raises(Refusal, match="MB of its limit"):
+    with pytest.raises(Refusal, match="MB of its container's memory limit"):
         system.cache.write()
 
 
-def test_with_consent_it_is_written_all_the_same(servers: Servers) -> None:
+def test_the_opt_in_allows_writes_despite_low_memory(servers: Servers) -> None:
     system = crowded(servers, 300_000).installation
     allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
     system.profile = system.profile.model_copy(update={"allow": allowed})
     assert write(system.cache.write())[0] == "ok"
 
 
-def test_the_look_at_the_memory_writes_nothing_that_would_evict(servers: Servers) -> None:
+def test_the_memory_check_writes_nothing_that_would_evict_a_key(servers: Servers) -> None:
     cache = crowded(servers, 300_000).installation.cache
-    assert "evicted soon" in "".join(throws_nothing_away().complaints(read_memory(cache)))
+    assert "will soon be evicted" in "".join(throws_nothing_away().complaints(read_memory(cache)))
     assert "cmdstat_set" not in servers.do(ONLY, "INFO", "commandstats")
 
 
-def test_the_writer_stops_when_others_have_used_up_the_room(servers: Servers) -> None:
+def test_the_probe_stops_when_other_clients_have_used_up_the_memory(servers: Servers) -> None:
     traffic = crowded(servers, 10**7).installation.cache.write()
     leave(servers, 900_000)
     outcomes = [write(traffic)[0] for _ in range(110)]
     assert (outcomes.count("ok"), outcomes[-1], keys(servers)) == (100, "unsent", (2000, 100))
-    with raises_explained(Unknown, headline="has stopped writing"):
+    with raises_explained(Unknown, headline="holdfast stopped writing"):
         traffic.settle(0.0, 1.0)
 
 
@@ -97,12 +97,12 @@ def test_the_keys_are_removed_with_the_scenario(servers: Servers, tmp_path: Path
     world = servers.within(namespace([ONLY]), user="suite")
     traffic = world.installation.cache.write()
     assert ([write(traffic)[0] for _ in range(5)], keys(servers)) == (["ok"] * 5, (2000, 5))
-    assert not any(one.error for one in world.clean_ups.run())
+    assert not any(result.error for result in world.clean_ups.run())
     servers.do(ONLY, "DEBUG", "SLEEP", "0.01")  # longer than the millisecond that they are left to live
     assert keys(servers) == (2000, 0)
 
 
-def test_what_a_killed_run_has_left_is_told_from_the_teams_keys_under_the_same_prefix(servers: Servers) -> None:
+def test_leftover_test_keys_are_distinguished_from_application_keys_with_the_same_prefix(servers: Servers) -> None:
     cache = crowded(servers, 10**7).installation.cache
     servers.do(ONLY, "DEBUG", "POPULATE", "24999", "hf")
     servers.do(ONLY, "SET", "hf:customer-100234:invoice:202501", "theirs")
@@ -113,7 +113,7 @@ def test_what_a_killed_run_has_left_is_told_from_the_teams_keys_under_the_same_p
 
 @pytest.mark.parametrize("writes", [lambda world: write(world.installation.cache.write()), keep_value])
 @pytest.mark.parametrize("ending", ["clean-up", "uninstall", "expiry"])
-def test_the_keys_of_a_killed_run_are_named_until_they_are_gone(servers: Servers, writes: Any, ending: str) -> None:
+def test_the_keys_of_a_killed_run_are_reported_until_they_are_gone(servers: Servers, writes: Any, ending: str) -> None:
     world = crowded(servers, 10**7)
     own = world.suite.cluster.own
     writes(world)

@@ -1,4 +1,4 @@
-"""Real Sentinels in each server's pod, which announce other addresses than the pods' as charts make them."""
+"""Real Sentinels that run in the servers' pods, and announce addresses other than the pod IPs, as some charts do."""
 
 from __future__ import annotations
 
@@ -63,20 +63,20 @@ def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
         yield announce(made)
 
 
-def test_an_announced_address_is_known_by_the_process_behind_it(chart: Servers) -> None:
+def test_an_announced_address_is_matched_to_its_pod_by_run_id(chart: Servers) -> None:
     cache = beside(chart)
-    assert {one.master for one in cache.watchers()} == {ANNOUNCED[0]}
+    assert {sentinel.master for sentinel in cache.watchers()} == {ANNOUNCED[0]}
     assert (cache.leading_pod().name, cache.try_out(), cache.never_settles()) == ("redis-0", [], False)
 
 
-def test_the_only_master_that_is_watched_needs_no_name(chart: Servers) -> None:
+def test_the_master_name_is_optional_if_only_one_is_monitored(chart: Servers) -> None:
     cache = beside(chart)
     assert (cache.down_after(), cache.sentinels.master) == (30, "cache")
     with raises_explained(AccessDenied, observation="no master.*name", remedy="`sentinel.master`"):
         beside(chart, sentinel={"master": "mymaster"}).try_out()
 
 
-def test_one_of_several_masters_must_be_named(servers: Servers) -> None:
+def test_the_master_name_is_required_if_several_are_monitored(servers: Servers) -> None:
     servers.replicate(addresses=ALONE)
     servers.watch(f"sentinel monitor other {ALONE[0]} {free_port()} 1", "cache", at=ALONE)
     with raises_explained(AccessDenied, observation="no master.*name", remedy="`sentinel.master`"):
@@ -84,7 +84,7 @@ def test_one_of_several_masters_must_be_named(servers: Servers) -> None:
     assert beside(servers, namespace(ALONE), {"master": "cache"}).try_out() == []
 
 
-def test_sentinels_may_want_no_password_although_they_are_given_one(chart: Servers) -> None:
+def test_a_password_is_ignored_if_the_sentinels_require_none(chart: Servers) -> None:
     cache = beside(chart, sentinel={"password": "passwords/right"})
     assert wrong_with(cache) == []
     assert write(cache.write())[0] in ("ok", "uncopied")
@@ -97,7 +97,10 @@ def test_the_writer_follows_a_failover(servers: Servers) -> None:
     servers.kill(0)
     assert write(traffic)[0] == "fail"
     until(lambda: cache.ask_sentinel(cache.pods()[1], ["SENTINEL", "FAILOVER", "cache"]), "a replica is fit")
-    until(lambda: all(one.master == ANNOUNCED[1] and one.process for one in cache.watchers()), "both name the replica")
+    until(
+        lambda: all(sentinel.master == ANNOUNCED[1] and sentinel.process for sentinel in cache.watchers()),
+        "both name the replica",
+    )
     assert cache.leading_pod().name == "redis-1"
     assert write(traffic) == ("uncopied", "redis-1")
     kept = read_back(cache, traffic, "redis-1")
@@ -105,25 +108,31 @@ def test_the_writer_follows_a_failover(servers: Servers) -> None:
     servers.kill(2)
     assert [write(traffic)[0] for _ in ADDRESSES] == ["uncopied"] * 2, "whichever Sentinel is asked first"
     servers.kill(3)
-    assert write(traffic)[1].startswith("not connected: no Sentinel names a master")
+    assert write(traffic)[1].startswith("not connected: no Sentinel reports a master")
 
 
-def test_sentinels_that_name_a_server_outside_are_red(servers: Servers) -> None:
+def test_sentinels_that_report_a_foreign_master_are_a_problem(servers: Servers) -> None:
     for ip in (ALONE[0], ANNOUNCED[0]):
         servers.replicate(addresses=[ip])
     servers.watch(master=ANNOUNCED[0], at=ALONE)
     cache = beside(servers, namespace(ALONE))
     until(lambda: cache.watchers()[0].process, "the Sentinel has met its master")
-    assert cache.try_out() == [f"redis-0 takes itself for the master, but the Sentinels name another: {ANNOUNCED[0]}"]
+    assert cache.try_out() == [
+        f"redis-0 claims to be the master, but the Sentinels report a different master: {ANNOUNCED[0]}"
+    ]
 
 
-@pytest.mark.parametrize(("target", "told"), [(0, []), (1, ["way:{} leads to no master"])], ids=["master", "replica"])
-def test_a_proxy_before_them_is_tried(chart: Servers, tmp_path: Path, target: int, told: list[str]) -> None:
+@pytest.mark.parametrize(
+    ("target", "told"), [(0, []), (1, ["way:{} does not route to the master"])], ids=["master", "replica"]
+)
+def test_a_proxy_endpoint_is_checked_as_well_as_the_sentinels(
+    chart: Servers, tmp_path: Path, target: int, told: list[str]
+) -> None:
     cluster, port = namespace(), free_port()
     cluster.proxy("way", port)
     with haproxy(tmp_path, PROXY, port, f"server one {ADDRESSES[target]}:{chart.port}"):
         cache = beside(chart, cluster, writes_to=f"way:{port}")
-        assert cache.try_out() == cache.leadership(Deadline(1)).disputes == [one.format(port) for one in told]
+        assert cache.try_out() == cache.leadership(Deadline(1)).disputes == [template.format(port) for template in told]
         assert (write(cache.write())[0] == "fail") == bool(told)
 
 
@@ -135,26 +144,28 @@ def test_the_node_agent_stops_a_sentinel_that_is_process_1(chart: Servers) -> No
     assert isinstance(cache.sentinels.one_stopped(5)[0], ContainersFrozen)
 
 
-def test_a_sentinel_beside_a_server_is_stopped_without_it(chart: Servers) -> None:
+def test_a_sentinel_is_stopped_without_the_server_in_its_pod(chart: Servers) -> None:
     cache = beside(chart)
     fault, pod = cache.sentinels.one_stopped(5)
     assert (type(fault), pod.name, cache.sentinels.place(pod).port) == (ProcessesFrozen, "redis-1", chart.sentinel)
     assert why_none_can_stop(cache.system.cluster, cache.system.profile) == ""
     cache.system.cluster.answer = lambda *_: ExecResult("", "", scripts.PROCESS_1)
-    with pytest.raises(Skipped, match=r"cannot be stopped alone: process 1.*shareProcessNamespace"):
+    with pytest.raises(
+        Skipped, match=r"a single Sentinel cannot be stopped: the server .* runs as PID 1.*shareProcessNamespace"
+    ):
         cache.sentinels.one_stopped(5)
-    assert "cannot be stopped alone" in why_none_can_stop(cache.system.cluster, cache.system.profile)
+    assert "a single Sentinel cannot be stopped" in why_none_can_stop(cache.system.cluster, cache.system.profile)
     assert isinstance(chart.scenario().installation.cache.sentinels.one_stopped(5)[0], ScaledDown)
 
 
-def test_a_sentinel_that_does_not_tell_its_settings_still_answers(servers: Servers) -> None:
+def test_a_sentinel_that_hides_its_settings_still_counts_as_responding(servers: Servers) -> None:
     servers.replicate(addresses=ALONE)
     servers.watch("user default on nopass ~* &* +@all -sentinel|config", at=ALONE)
     cache = beside(servers, namespace(ALONE))
     assert (cache.try_out(), wrong_with(cache)) == ([], ["Sentinels know 0 replicas"])
 
 
-def test_over_ipv6(servers: Servers) -> None:
+def test_sentinels_work_over_ipv6(servers: Servers) -> None:
     servers.port, servers.sentinel = ipv6_port(), ipv6_port()
     servers.replicate(addresses=["::1"])
     servers.watch(master="::1", at=["::1"])

@@ -1,4 +1,4 @@
-"""A real Redis without Sentinels: alone, with replicas, under an operator, behind a proxy."""
+"""A real Redis without Sentinels: standalone, replicated, managed by an operator, or behind a proxy."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def pair(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
 
 
 @pytest.mark.parametrize("ip", [FIRST, "::1"], ids=["IPv4", "IPv6"])
-def test_a_server_alone_confirms_without_a_replica(servers: Servers, ip: str) -> None:
+def test_a_standalone_server_confirms_writes_without_a_replica(servers: Servers, ip: str) -> None:
     servers.port = ipv6_port() if ":" in ip else servers.port
     servers.replicate(addresses=[ip])
     cache = servers.cache(namespace([ip]))
@@ -50,48 +50,52 @@ def test_a_server_alone_confirms_without_a_replica(servers: Servers, ip: str) ->
         "all earlier writes are gone from the cache on redis-0"
     ]
     servers.kill(0)
-    assert wrong_with(cache)[0].startswith("redis-0 does not answer")
+    assert wrong_with(cache)[0].startswith("redis-0 does not respond")
     assert write(traffic)[0] == "fail"
     with raises_explained(Unknown, headline="has no master"):
         cache.write()
 
 
-def test_a_master_with_a_replica_and_without_it(servers: Servers) -> None:
+def test_a_broken_replication_link_and_a_second_master_are_reported(servers: Servers) -> None:
     cache = replicated(servers).cache(namespace())
     assert (cache.leading_pod().name, [pod.name for pod in cache.followers()]) == ("redis-0", ["redis-1"])
     servers.do(SECOND, "CONFIG", "SET", "appendonly", "no")
     assert cache.risks(Deadline(1)) == [], "nothing promotes the replica, so its disk does not count"
     servers.do(SECOND, "REPLICAOF", FIRST, str(free_port()))
-    lost = ["redis-0 has 0 online replicas instead of 1", "redis-1 has lost its master"]
+    lost = ["redis-0 has 0 online replicas instead of 1", "redis-1 has no link to its master"]
     until(lambda: wrong_with(cache) == lost, "the master misses its replica")
     assert write(cache.write()) == ("ok", "redis-0")
     servers.do(SECOND, "REPLICAOF", "NO", "ONE")
-    assert cache.try_out() == ["2 servers take themselves for the master: redis-0, redis-1"]
+    assert cache.try_out() == ["2 servers claim to be the master: redis-0, redis-1"]
 
 
 @pytest.mark.parametrize(
     ("behind", "told"),
     [
         (["redis-0"], ""),
-        (["redis-1"], "redis-0 takes itself for the master, but writes go to redis-1"),
-        (["redis-0", "redis-1"], "the Service master also leads to redis-1; name the master's (key `writes_to`)"),
+        (["redis-1"], "redis-0 claims to be the master, but writes go to redis-1"),
+        (
+            ["redis-0", "redis-1"],
+            "the Service master also routes to redis-1; "
+            "set `writes_to` in the profile to a Service that selects only the master",
+        ),
     ],
 )
-def test_the_service_of_an_operator_must_lead_to_the_master_alone(pair: Servers, behind: list[str], told: str) -> None:
+def test_the_service_of_an_operator_must_select_only_the_master(pair: Servers, behind: list[str], told: str) -> None:
     cluster = namespace()
     cluster.serve("master", *behind)
     cache = pair.cache(cluster, **OPERATED)
     assert wrong_with(cache)[:1] == cache.try_out()[:1] == ([told] if told else [])
 
 
-def test_a_write_to_a_replica_has_failed_for_certain(pair: Servers) -> None:
+def test_a_write_to_a_replica_is_a_definite_failure(pair: Servers) -> None:
     cluster = namespace()
     cluster.serve("master", "redis-1")
     outcome, error = write(pair.cache(cluster, **OPERATED).write())
     assert (outcome, error.split()[0]) == ("fail", "READONLY")
 
 
-def test_after_an_operator_s_failover_writes_are_accepted_but_not_copied(servers: Servers) -> None:
+def test_after_an_operator_failover_writes_are_accepted_but_not_replicated(servers: Servers) -> None:
     cluster = namespace()
     cluster.serve("master", "redis-0")
     cache = replicated(servers).cache(cluster, **OPERATED)
@@ -99,7 +103,7 @@ def test_after_an_operator_s_failover_writes_are_accepted_but_not_copied(servers
     until(lambda: write(traffic) == ("ok", "redis-0"), "a write is copied")
     servers.kill(0)
     servers.do(SECOND, "REPLICAOF", "NO", "ONE")
-    assert "redis-1 takes itself for the master, but writes go to redis-0" in wrong_with(cache)
+    assert "redis-1 claims to be the master, but writes go to redis-0" in wrong_with(cache)
     cluster.delete("pods", "redis-0", SPACE)
     cluster.serve("master", "redis-1")
     assert wrong_with(cache) == ["redis-1 has 0 online replicas instead of 1"]
@@ -110,10 +114,12 @@ def test_after_an_operator_s_failover_writes_are_accepted_but_not_copied(servers
 
 @pytest.mark.parametrize(
     ("target", "told", "outcome"),
-    [(FIRST, "", "ok"), (SECOND, "but writes go to redis-1", "fail"), ("", "no server answers through way", "fail")],
+    [(FIRST, "", "ok"), (SECOND, "but writes go to redis-1", "fail"), ("", "no server responds through way", "fail")],
     ids=["master", "replica", "nobody"],
 )
-def test_a_proxy_is_asked_where_it_leads(pair: Servers, tmp_path: Path, target: str, told: str, outcome: str) -> None:
+def test_the_server_behind_a_proxy_is_identified(
+    pair: Servers, tmp_path: Path, target: str, told: str, outcome: str
+) -> None:
     cluster, port = namespace(), free_port()
     cluster.proxy("way", port)
     with haproxy(tmp_path, PROXY, port, f"server one {target}:{pair.port}" if target else ""):
@@ -125,7 +131,7 @@ def test_a_proxy_is_asked_where_it_leads(pair: Servers, tmp_path: Path, target: 
     assert told or made[1] == "redis-0", "named by the server itself"
 
 
-def test_a_proxy_behind_a_network_policy_is_unknown(pair: Servers) -> None:
+def test_a_proxy_behind_a_network_policy_is_inconclusive(pair: Servers) -> None:
     cluster, port = namespace(), free_port()
     cluster.proxy("way", port)
     cluster.deny_all()
@@ -135,7 +141,7 @@ def test_a_proxy_behind_a_network_policy_is_unknown(pair: Servers) -> None:
         cache.try_out()
 
 
-def test_nothing_needs_the_command_config(servers: Servers) -> None:
+def test_the_config_command_is_not_required(servers: Servers) -> None:
     cache = replicated(servers, 'appendonly yes\nrename-command CONFIG ""').cache(namespace())
     assert (cache.try_out(), cache.risks(Deadline(1))) == ([], [])
     assert cache.setting(cache.leading_pod(), "appendfsync") is None
@@ -148,7 +154,7 @@ def test_nothing_needs_the_command_config(servers: Servers) -> None:
     assert told.data_folders(told.leading_pod()) == ["/data"]
 
 
-def test_a_replica_that_follows_but_is_not_ready_leaves_it_incomplete(pair: Servers) -> None:
+def test_a_connected_replica_that_is_not_ready_makes_the_store_unhealthy(pair: Servers) -> None:
     cluster = namespace()
     world = pair.within(cluster, writes_to="master")
     cluster.serve("master", "redis-0", port=pair.port)

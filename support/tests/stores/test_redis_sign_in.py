@@ -1,4 +1,4 @@
-"""Signing in to a real Redis: ACL users, TLS, client certificates, and passwords from a pod's variables."""
+"""Logging in to a real Redis with ACL users, TLS, client certificates, and passwords from environment variables."""
 
 from __future__ import annotations
 
@@ -42,19 +42,19 @@ def test_an_acl_user_writes_under_its_own_prefix(servers: Servers) -> None:
     assert cache.keys_of(cache.leading_pod(), "*") == [f"app:hf:{traffic.ledger}:copied:000000"]
 
 
-def test_a_forbidden_prefix_is_unknown_and_no_outage(servers: Servers) -> None:
+def test_a_forbidden_key_prefix_is_inconclusive_and_not_an_outage(servers: Servers) -> None:
     servers.replicate(ACL, ALONE)
     cache = servers.cache(namespace(ALONE), user="app")
     assert wrong_with(cache) == []
     for step in (cache.try_out, lambda: read_memory(cache), cache.write):
         with raises_explained(
-            AccessDenied, observation="forbids the suite's keys", remedy="prefix.* app .*`key_prefix`"
+            AccessDenied, observation="denies access to holdfast's test keys", remedy="`key_prefix`.*prefix.* app "
         ):
             step()
 
 
 @pytest.mark.parametrize("command", ["set", "mget", "wait"])
-def test_a_command_of_the_writers_that_is_forbidden_is_named(servers: Servers, command: str) -> None:
+def test_a_forbidden_probe_command_is_reported(servers: Servers, command: str) -> None:
     servers.replicate(f"{ACL} -{command}", ALONE)
     cluster = namespace(ALONE)
     cluster.serve("master", "redis-0")
@@ -80,29 +80,29 @@ def test_servers_and_sentinels_that_speak_tls_only(servers: Servers, tmp_path: P
 
 
 @pytest.mark.parametrize("tls", [True, SHOWN], ids=["none", "a stranger's"])
-def test_a_client_certificate_that_is_not_accepted(servers: Servers, tmp_path: Path, tls: Any) -> None:
+def test_a_rejected_client_certificate_is_reported(servers: Servers, tmp_path: Path, tls: Any) -> None:
     servers.replicate(tls_only(certificate(tmp_path), "yes"), ALONE)
     (other := tmp_path / "other").mkdir()
     with raises_explained(AccessDenied, remedy="`certificate` and `key`"):
         servers.cache(with_client(namespace(ALONE), certificate(other)), tls=tls).try_out()
 
 
-def test_tls_to_a_plain_server(servers: Servers) -> None:
+def test_tls_to_a_plaintext_server_is_reported(servers: Servers) -> None:
     servers.replicate(addresses=ALONE)
-    with raises_explained(AccessDenied, observation="speaks no TLS", remedy="Remove the key `tls`"):
+    with raises_explained(AccessDenied, observation="does not use TLS", remedy="Remove `tls`"):
         servers.cache(namespace(ALONE), tls=True).silence(ALONE[0], 0.3)
 
 
-def test_a_password_from_a_variable_of_the_pod(servers: Servers) -> None:
+def test_the_password_is_read_from_the_pods_environment(servers: Servers) -> None:
     servers.replicate(addresses=ALONE)
     cluster = namespace(ALONE)
     cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"][0]["env"] = [{"name": "WORD", "value": PASSWORD}]
     assert servers.cache(cluster, password="env:WORD").try_out() == []
-    with raises_explained(Unknown, headline="env:OTHER is not there"):
+    with raises_explained(Unknown, headline="env:OTHER was not found"):
         servers.cache(cluster, password="env:OTHER").try_out()
 
 
-def test_every_obstacle_of_an_acl_is_named_at_once(servers: Servers) -> None:
+def test_all_missing_acl_permissions_are_reported_together(servers: Servers) -> None:
     servers.replicate(f"{ACL} -info -mget", ALONE)
     with pytest.raises(AccessDenied) as denied:
         servers.cache(namespace(ALONE), user="app").try_out()
@@ -111,5 +111,5 @@ def test_every_obstacle_of_an_acl_is_named_at_once(servers: Servers) -> None:
     assert " app " in for_keys
     assert "`key_prefix`" in for_keys
     assert for_mget.endswith("ACL SETUSER app +mget")
-    with raises_explained(AccessDenied, observation="wants a password", remedy="INFO.*`key_prefix`"):
+    with raises_explained(AccessDenied, observation="requires a password", remedy="INFO.*`key_prefix`"):
         servers.cache(namespace(ALONE), password="").try_out()

@@ -1,4 +1,4 @@
-"""A cause is named only when real Sentinels show it."""
+"""A cause is reported only if real Sentinels show evidence for it."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def with_replica(servers: Servers, settings: str = "") -> Any:
 
 
 def blindness(cache: Any) -> list[str]:
-    return [one for one in wrong_with(cache) if "0 replicas" in one]
+    return [problem for problem in wrong_with(cache) if "0 replicas" in problem]
 
 
 def test_a_reset_before_a_crash_is_not_blamed_on_host_names(servers: Servers) -> None:
@@ -45,7 +45,8 @@ def test_a_reset_before_a_crash_is_not_blamed_on_host_names(servers: Servers) ->
     cache.ask_sentinel(cache.sentinels.pods()[0], ["SENTINEL", "RESET", "*"])
     cache.access.proven = True
     assert blindness(cache) == [
-        "Sentinels know 0 replicas: +reset-master (SENTINEL RESET) is in the log of sentinel-0, and no replica since"
+        "Sentinels know 0 replicas: "
+        "the log of sentinel-0 shows +reset-master (SENTINEL RESET), and no replica found since"
     ]
     assert not cache.never_settles()
 
@@ -62,12 +63,12 @@ def test_host_names_are_blamed_where_a_replica_announces_one(servers: Servers) -
 @pytest.mark.parametrize(
     ("names", "keys", "odd"),
     [
-        (["oldmaster", "mymaster", "mymaster"], {}, "sentinel-0 watches oldmaster, not mymaster"),
-        (["mymaster", "cache", "cache"], {}, "sentinel-0 watches mymaster, not cache"),
-        (["cache", "cache", "old"], {"master": "cache"}, "sentinel-2 watches old, not cache"),
+        (["oldmaster", "mymaster", "mymaster"], {}, "sentinel-0 monitors oldmaster instead of mymaster"),
+        (["mymaster", "cache", "cache"], {}, "sentinel-0 monitors mymaster instead of cache"),
+        (["cache", "cache", "old"], {"master": "cache"}, "sentinel-2 monitors old instead of cache"),
     ],
 )
-def test_only_the_sentinel_that_watches_another_name_is_blamed(
+def test_only_the_sentinel_that_monitors_another_master_name_is_blamed(
     servers: Servers, names: list[str], keys: dict[str, str], odd: str
 ) -> None:
     servers.replicate(addresses=ADDRESSES[:1])

@@ -1,4 +1,4 @@
-"""A plugin store with the noun "queue" and no leader, on a real Redis Stream: its history, its drain, its words."""
+"""A leaderless plugin store with the noun "queue", on a real Redis Stream: its history checks, drain and steps."""
 
 import os
 import subprocess
@@ -88,12 +88,12 @@ def test_a_fix_names_the_promise_of_databases_only_for_a_database(toy, noun, pro
 
 
 @pytest.mark.parametrize(("has_leader", "title"), [(False, "writes"), (True, "writes to the leader")])
-def test_results_speak_of_a_leader_only_where_there_is_one(toy, has_leader, title):
+def test_results_mention_a_leader_only_if_the_store_has_one(toy, has_leader, title):
     writers = Writers(None, "ledger", DIRECT, members=unopened(toy, has_leader=has_leader))
     assert writers.all_titles[DIRECT] == title
 
 
-def test_a_redelivery_is_kept_and_the_drain_is_read_once(world):
+def test_a_redelivery_is_allowed_and_the_queue_is_drained_once(world):
     assert ledger.confirmed_data(world, "queue").differences == []
     assert ledger.confirmed_data(world, "queue").differences == []
     read = ledger.read_everywhere(world.incident, "queue")
@@ -112,7 +112,7 @@ def test_a_lost_message_is_broken(world):
     assert ledger.confirmed_data(world, "queue").differences[0] == "confirmed writes missing after the failure: 1"
 
 
-def test_a_drain_that_broke_off_is_unknown_and_not_tried_again(world, monkeypatch):
+def test_an_interrupted_drain_is_inconclusive_and_not_retried(world, monkeypatch):
     store = world.installation.store("queue")
     (whole,) = store.read_places(world.traffic)
 
@@ -121,7 +121,7 @@ def test_a_drain_that_broke_off_is_unknown_and_not_tried_again(world, monkeypatc
         raise Unknown("the connection was closed")
 
     monkeypatch.setattr(store, "read_places", lambda _: [ReadPlace(whole.name, half, drains=True)])
-    for reason in ("the connection was closed", "draining the queue broke off"):
+    for reason in ("the connection was closed", "draining the queue was interrupted"):
         with raises_explained(Unknown, headline=reason):
             ledger.confirmed_data(world, "queue")
 
@@ -151,11 +151,11 @@ def test_the_leader_of_another_partition_has_not_taken_over():
 
 
 def test_a_fault_that_needs_a_leader_is_skipped(world):
-    with pytest.raises(Skipped, match="the queue has no leader"):
+    with pytest.raises(Skipped, match="the queue has no primary"):
         failover.begin(world, "queue")
 
 
-def test_partitions_are_one_place_with_an_order_each():
+def test_partitions_are_read_together_but_ordered_separately():
     place = ReadPlace.of_partitions("log", {name: lambda: [StoredRow("a", 0, "x")] for name in ("p0", "p1")})
     assert [row.partition for row in place.read()] == ["p0", "p1"]
 
@@ -181,14 +181,14 @@ def test_faults_aim_at_the_first_partition_and_guards_at_the_leaders_of_all():
 @pytest.mark.parametrize(
     ("section", "store", "remedy"),
     [
-        ({"noun": "message queue"}, {}, "one word"),
-        ({"noun": "web"}, {}, "no key of a profile"),
+        ({"noun": "message queue"}, {}, "one lowercase word"),
+        ({"noun": "web"}, {}, "not a profile key"),
         ({"has_leader": True}, {}, "derive Other from Store"),
-        ({"has_leader": property(bool)}, {}, "name a BaseStore as `leaderless`"),
+        ({"has_leader": property(bool)}, {}, "set `leaderless` to a BaseStore"),
         ({}, {"read_places": BaseStore.read_places}, "`stored` or `read_places`"),
     ],
 )
-def test_a_kind_whose_parts_do_not_fit_is_refused(toy, section, store, remedy):
+def test_an_inconsistent_kind_definition_is_rejected(toy, section, store, remedy):
     with pytest.raises(Refusal, match=remedy):
         Kind("Other", type("Other", (toy.StreamSection,), section), type("Other", (toy.Stream,), store))
 
@@ -212,7 +212,7 @@ FEATURE = """Feature: Jobs
 
 
 @pytest.mark.process
-def test_a_new_noun_has_its_sentences_and_tags_and_is_refused_without_a_feature(tmp_path):
+def test_a_new_noun_gets_steps_and_tags_and_is_rejected_without_a_feature(tmp_path):
     profile = {"promises": ["queue"], "cluster": {"namespace": "jobs"}, "stream": {"jobs": {"statefulset": "jobs"}}}
     (tmp_path / "holdfast.yaml").write_text(yaml.safe_dump(profile | {"observer": {"image": "holdfast/observer:1"}}))
     own = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}

@@ -1,4 +1,4 @@
-"""Real servers with several ways in: each has a writer, and what it was confirmed is read back and removed."""
+"""On real servers with several write endpoints, each gets a probe whose writes are read back and removed."""
 
 from __future__ import annotations
 
@@ -39,13 +39,13 @@ def both_ways(servers: Servers, behind: str) -> Any:
     return servers.cache(cluster, sentinel=sentinel, writes_to=["Sentinels", "master"])
 
 
-def test_the_keys_of_every_way_are_read_back_and_removed(watched: Servers) -> None:
+def test_the_keys_of_every_endpoint_are_read_back_and_removed(watched: Servers) -> None:
     cache = both_ways(watched, "redis-0")
     traffic = cache.write()
     probes = [traffic.leading, *traffic.specification.peer_probes]
-    assert [traffic.all_titles[one] for one in probes] == ["asking the Sentinels", "through the Service master"]
+    assert [traffic.all_titles[probe] for probe in probes] == ["asking the Sentinels", "through the Service master"]
     assert not traffic.specification.proxied_probes
-    assert [write(traffic, one)[1] for one in probes] == ["redis-0"] * 2
+    assert [write(traffic, probe)[1] for probe in probes] == ["redis-0"] * 2
     until(lambda: write(traffic, probes[1])[0] == "ok", "a write is copied")
     watched.do(ADDRESSES[0], "DEL", max(watched.do(ADDRESSES[0], "KEYS", "*:way-2:*")))
     assert [name[:5] for name in read_back(cache, traffic, "redis-0").lost] == ["way-2"]
@@ -54,14 +54,14 @@ def test_the_keys_of_every_way_are_read_back_and_removed(watched: Servers) -> No
     assert watched.do(ADDRESSES[0], "DBSIZE") == 0
 
 
-def test_a_second_way_that_leads_to_a_replica(watched: Servers) -> None:
+def test_a_second_endpoint_that_routes_to_a_replica_is_reported(watched: Servers) -> None:
     cache = both_ways(watched, "redis-1")
-    assert cache.try_out() == ["master leads to no master"]
+    assert cache.try_out() == ["master does not route to the master"]
     traffic = cache.write()
     assert write(traffic, traffic.specification.peer_probes[0])[1].startswith("READONLY")
 
 
-def test_all_ways_together_keep_to_the_rate_of_the_profile(watched: Servers) -> None:
+def test_all_endpoints_share_the_rate_limit_of_the_profile(watched: Servers) -> None:
     cache = both_ways(watched, "redis-0")
     assert list(cache.write().run.journal.rates.values()) == [20, 20]
     cache.system.capped = lambda rate: min(rate, 10)
@@ -69,15 +69,17 @@ def test_all_ways_together_keep_to_the_rate_of_the_profile(watched: Servers) -> 
 
 
 @pytest.mark.parametrize(
-    ("behind", "told"), [(["db-0"], ""), (["db-1"], "a replica answers"), (["db-0", "db-1"], "several members")]
+    ("behind", "told"), [(["db-0"], ""), (["db-1"], "a replica responds"), (["db-0", "db-1"], "several members")]
 )
-def test_a_second_way_to_a_postgresql(members: Any, tmp_path: Path, behind: list[str], told: str) -> None:
+def test_a_second_postgresql_endpoint_is_checked_and_written_to(
+    members: Any, tmp_path: Path, behind: list[str], told: str
+) -> None:
     cluster = postgres_lab.namespace()
     cluster.serve("other", *behind)
     database = members.within(cluster, tmp_path, writes_to=["db", "other"]).installation.database
-    assert [told in one for one in database.try_out()] == [True] * bool(told)
+    assert [told in problem for problem in database.try_out()] == [True] * bool(told)
     with postgres_lab.writing(database) as traffic:
-        outcomes = [write(traffic, one)[0] for one in traffic.endpoint_probes]
+        outcomes = [write(traffic, probe)[0] for probe in traffic.endpoint_probes]
         kept = compare(traffic.attempts(*traffic.writers), database.stored(database.leading_pod(), traffic), "db-0")
     assert outcomes == ["ok", "ok" if behind[0] == "db-0" else "fail"]
     assert (kept.clean, kept.confirmed) == (True, outcomes.count("ok"))
@@ -109,11 +111,13 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
     monkeypatch.setattr(Failover, "stop_all", lambda _: None)
     monkeypatch.setattr(ledger, "attach_caveat", caveats.append)
     assert ledger._read(incident, [ledger.ReadPlace("new", list)]).verdicts[0].lost == ["way-2-000020"]
-    assert "2 writes (through the Service master) were accepted before a replica had them, and are gone." in caveats
+    assert "2 writes (through the Service master) were accepted before a replica had them, and were lost." in caveats
 
 
 @pytest.mark.parametrize(("other", "watches"), [("new", 2), ("old", 1), ("10.0.0.9", 1)])
-def test_a_way_to_a_former_primary_is_watched_on(monkeypatch: pytest.MonkeyPatch, other: str, watches: int) -> None:
+def test_observation_continues_while_an_endpoint_routes_to_the_former_primary(
+    monkeypatch: pytest.MonkeyPatch, other: str, watches: int
+) -> None:
     answers = iter([attempt("way-2", 20, "uncopied", "old"), attempt("way-2", 21, "fail", "")])
     traffic = WayWriters(NOTHING, "ledger", "copied", beside=["way-2"], names={"10.0.0.1": "old", "10.0.0.2": "new"})
     traffic.attempts = lambda name: [next(answers) if name == "way-2" else attempt(name, 20, "ok", other)]

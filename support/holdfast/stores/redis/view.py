@@ -95,20 +95,20 @@ class CacheView:
         roles = ", ".join(f"{server.pod.name} {server.role or 'unresponsive'}" for server in self.servers)
         if self.named is not None:
             return f"{roles}; writes go to {self.named or 'no server'}"
-        masters = ", ".join(sorted({sentinel.master or "no master" for sentinel in self.watchers}))
-        return f"{roles}; Sentinels report {masters}"
+        masters = ", ".join(sorted({sentinel.master or "none" for sentinel in self.watchers}))
+        return f"{roles}; master according to the Sentinels: {masters}"
 
 
-def agrees_on_one_master(replica_count: int, sentinel_count: int) -> ComplaintMatcher[CacheView]:
+def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
     """Match a healthy Redis: one master with this many online replicas, and this many Sentinels that agree on it."""
 
     def complaints(view: CacheView) -> list[str]:
         if sum(server.role == "master" for server in view.servers) > 1:
             return disputes_in(view)  # any missing replica is only a consequence of that
-        return [*gaps_in(view, replica_count, sentinel_count), *disputes_in(view)]
+        return [*gaps_in(view, followers, watchers), *disputes_in(view)]
 
-    if sentinel_count:
-        expected = f"{replica_count} online replicas, confirmed by {sentinel_count} Sentinels that know each other"
+    if watchers:
+        expected = f"{followers} online replicas, confirmed by {watchers} Sentinels that know each other"
     else:
         expected = "all its replicas online"
     return without_complaints(f"one master with {expected}", complaints)

@@ -1,1 +1,1 @@
-"""etcd as a log without a leader: a writer on each member, and a consumer that gets entries again."""
+"""A toy plugin that uses etcd as a leaderless log, with a writer on each member and a consumer that sees repeats."""

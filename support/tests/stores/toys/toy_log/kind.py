@@ -1,4 +1,4 @@
-"""The kind `peers`. It knows of no leader, and every member confirms writes."""
+"""The store kind `peers`, which has no leader: every member confirms writes."""
 
 import base64
 
@@ -34,27 +34,30 @@ class PeersSection(StoreSection):
 
 
 class Peers(BaseStore):
+    """An etcd cluster that is treated as a leaderless, ordered log."""
+
     @property
     def checkers(self):
         return [AtLeastOnce(), InOrder(), Converged()]
 
     def unsettled(self, deadline):
-        silent = []
+        """Return an error for each member that does not respond."""
+        errors = []
         for pod in self.holders():
             try:
-                self._ask(pod, "kv/range", key=encoded("/holdfast/"))
+                self._post(pod, "kv/range", key=encoded("/holdfast/"))
             except Unknown as error:
-                silent.append(str(error))
-        return silent
+                errors.append(str(error))
+        return errors
 
     def risks(self, deadline):
         return self.not_persistent()
 
     def write(self):
-        """A writer on each member. Downtime is judged by that of the last one, which `member_to_lose` spares."""
+        """Start a consumer, and a writer on each member. Downtime is measured on the last, which no fault hits."""
         ledger, pods = new_ledger(self.system), sorted(self.ready_pods(), key=lambda pod: pod.name, reverse=True)
-        lease = self._ask(pods[0], "lease/grant", TTL=3600)["ID"]
-        self.system.clean_up("remove the log", lambda: self._ask(pods[0], "lease/revoke", ID=lease))
+        lease = self._post(pods[0], "lease/grant", TTL=3600)["ID"]
+        self.system.clean_up("remove the log", lambda: self._post(pods[0], "lease/revoke", ID=lease))
 
         def probe(name, pod, rate, *, consumes=False):
             member = f"{pod.name}.{self.entry.service}.{self.system.namespace}"
@@ -67,19 +70,21 @@ class Peers(BaseStore):
         return Writers(run, ledger, first, members=self, more_writers=others, consumers=["reader"], most=0)
 
     def stored(self, pod, traffic):
+        """Yield the test writes that this member has, in the order of their revisions."""
         prefix = f"/holdfast/{traffic.ledger}/"
         order = {"sort_target": "MOD", "sort_order": "DESCEND" if self.entry.reversed else "ASCEND"}
-        answer = self._ask(pod, "kv/range", key=encoded(prefix), range_end=encoded(f"{prefix}~"), **order)
-        for entry in answer.get("kvs", []):
+        response = self._post(pod, "kv/range", key=encoded(prefix), range_end=encoded(f"{prefix}~"), **order)
+        for entry in response.get("kvs", []):
             *_, client, seq = base64.b64decode(entry["key"]).decode().split("/")
             yield row_of_note(traffic.ledger, client, int(seq), base64.b64decode(entry["value"]).decode())
 
-    def _ask(self, pod, path, **body):
+    def _post(self, pod, path, **body):
+        """POST a request to a member's JSON API, and return the response. Raise Unknown if it fails."""
         url = f"http://{pod.ip}:{self.entry.port}/v3/{path}"
-        answer = self.system.observer.ask_http(url, method="POST", json=body, within=5.0)
-        if answer.status != 200:
-            raise Unknown(f"{pod.name} does not answer: {answer.error or answer.text.strip()}")
-        return answer.json()
+        response = self.system.observer.ask_http(url, method="POST", json=body, within=5.0)
+        if response.status != 200:
+            raise Unknown(f"{pod.name} does not respond: {response.error or response.text.strip()}")
+        return response.json()
 
 
 KIND = Kind("etcd as a log", PeersSection, Peers)

@@ -5,15 +5,16 @@ import json
 
 from holdfast.plugin.probe import Consumed, LedgerProbe, Result, exchange
 
-_NEWEST = 20  # entries that the consumer fetches each time, most of them again
+_FETCH_LIMIT = 20  # the consumer fetches this many of the newest entries each time, so most are repeats
 
 
 def encoded(text):
+    """Encode text as base64, as etcd's JSON API requires."""
     return base64.b64encode(text.encode()).decode()
 
 
 class LogProbe(LedgerProbe):
-    """Asks one member."""
+    """Writes to one etcd member, or consumes entries from it."""
 
     def __init__(self, spec):
         super().__init__(spec, 3.0)
@@ -34,13 +35,13 @@ class LogProbe(LedgerProbe):
         return Result("ok", answered_by=self._spec["member"], timeline="00000001", position=revision)
 
     async def _consume(self):
-        span = {"key": encoded(self._spec["prefix"]), "range_end": encoded(f"{self._spec['prefix']}~")}
-        newest = {"sort_target": "MOD", "sort_order": "DESCEND", "limit": _NEWEST}
-        reply = await self._post("kv/range", span | newest)
+        key_range = {"key": encoded(self._spec["prefix"]), "range_end": encoded(f"{self._spec['prefix']}~")}
+        newest = {"sort_target": "MOD", "sort_order": "DESCEND", "limit": _FETCH_LIMIT}
+        reply = await self._post("kv/range", key_range | newest)
         if reply.status != 200:
             return Result("fail", reply.error or reply.body.decode())
         entries = [(base64.b64decode(kv["value"]).decode(), kv["mod_revision"]) for kv in reply.json().get("kvs", [])]
-        return Result("ok", consumed=[Consumed("deliver", note, position=int(at)) for note, at in entries])
+        return Result("ok", consumed=[Consumed("deliver", note, position=int(revision)) for note, revision in entries])
 
     async def _post(self, path, body):
         url = f"http://{self._spec['member']}:{self._spec['port']}/v3/{path}"

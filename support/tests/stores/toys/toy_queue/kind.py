@@ -1,4 +1,4 @@
-"""The kind `stream`, which features call a queue. It asks its server directly, so it runs in no cluster."""
+"""The store kind `stream`, which features call a queue. It bypasses the observer, so it works only locally."""
 
 from redis import Redis
 
@@ -26,14 +26,17 @@ class StreamSection(StoreSection):
 
 
 class Stream(BaseStore):
+    """A Redis Stream that is treated as an ordered queue with at-least-once delivery."""
+
     checkers = (AtLeastOnce(final_acks=True), InOrder())
 
     def server(self):
+        """Return a new client for the Redis server."""
         return Redis(host=self.member_to_lose().ip, port=self.entry.port, decode_responses=True, protocol=2)
 
     def unsettled(self, deadline):
         with self.server() as server:
-            return [] if server.ping() else ["it does not answer"]
+            return [] if server.ping() else ["it does not respond"]
 
     def risks(self, deadline):
         return []

@@ -6,12 +6,13 @@ from holdfast.plugin.probe import Consumed, LedgerProbe, Result
 
 
 def position_of(entry_id):
+    """Convert a stream entry's id into an integer with the same ordering."""
     milliseconds, number = entry_id.split("-")
     return int(milliseconds) * 2**16 + int(number)
 
 
 class QueueProbe(LedgerProbe):
-    """The consumer forgets every tenth acknowledgement, so that the message comes again."""
+    """Produces or consumes messages. The consumer skips every tenth acknowledgement, to cause a redelivery."""
 
     def __init__(self, spec):
         super().__init__(spec, 5.0)
