@@ -4,7 +4,7 @@
   kind: live
   change: "the Sentinel quorum is four, but there are only three Sentinels"
   must_fail: [RD-111]
-  named_cause: "4 must agree, and so many cannot be reached"
+  named_cause: "4 must agree, but too few Sentinels are reachable"
   origin: general
   steps:
     - run: {in: Pod/cache-0, container: sentinel, command: env -u REDISCLI_AUTH redis-cli -e -p 26379 SENTINEL SET sessions quorum 4}
@@ -14,7 +14,7 @@
   kind: live
   change: "ConfigMap settings WHEN_ALONE=lead: a server that finds no running Sentinel starts as a master"
   must_fail: [RD-109]
-  named_cause: "3 servers take themselves for the master"
+  named_cause: "3 servers claim to be the master"
   origin: bitnami/charts issue 17047
   spoils_data: true
   steps: [{patch: {kind: configmap, name: settings, body: {data: {WHEN_ALONE: lead}}}}]

@@ -6,7 +6,7 @@
   kind: live
   change: "Cluster orders: asynchronous replicas, and smartShutdownTimeout 180"
   must_fail: [PG-113]
-  named_cause: "the cut-off leader goes on confirming writes"
+  named_cause: "the isolated primary keeps confirming writes"
   origin: cloudnative-pg/cloudnative-pg issue 11280
   profile: support/holdfast_examples/setups/cnpg/profile-at-risk.yaml
   spoils_data: true

@@ -24,7 +24,7 @@
   kind: live
   change: "Deployment django: the liveness probe requests a page that needs the database, with failureThreshold 1"
   must_fail: [WB-111]
-  named_cause: "instances were restarted after the database had crashed"
+  named_cause: "pods were restarted after the database had crashed"
   origin: Apicurio/apicurio-registry-operator issue 215
   steps:
     - patch:

@@ -5,7 +5,7 @@
   kind: live
   change: "the team uses the topic clicks, which has one replica"
   must_fail: [QU-101, QU-102, QU-104, QU-106]
-  named_cause: "the messages have no copy"
+  named_cause: "the messages are not replicated"
   origin: default of Kafka
   profile: support/holdfast_examples/setups/kafka/profile-one-replica.yaml
 - id: QU-S-03

@@ -12,6 +12,6 @@
   kind: fresh
   change: "two members and an arbiter, and a default write concern of majority"
   must_fail: [DB-103, DB-107]   # not DB-102: a killed member restarts within that promise's 30 s
-  named_cause: "no majority of members with data is left"
+  named_cause: "writes stop when one data-bearing member is lost"
   origin: michaelklishin/quartz-mongodb issue 185
   steps: [{run: {in: Pod/mongodb-0, container: mongodb, command: python3 - majority, script: default_write_concern.py}}]

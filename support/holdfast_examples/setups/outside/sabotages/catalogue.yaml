@@ -4,7 +4,7 @@
   kind: live
   change: "the provider's replica is asynchronous"
   must_fail: [PG-115]
-  named_cause: "confirmed writes are missing after the takeover"
+  named_cause: "confirmed writes are missing after the failover"
   origin: default of most installations
   steps:
     - run: {in: Deployment/django, container: django, command: "curl -fsS -X POST http://pages.outside.test:8080/asynchronous"}
@@ -12,7 +12,7 @@
   kind: live
   change: "the cache's DNS name keeps pointing at the old master"
   must_fail: [RD-112]
-  named_cause: "the address leads to a replica"
+  named_cause: "the address points to a replica"
   origin: general
   steps:
     - run: {in: Deployment/django, container: django, command: "curl -fsS -X POST http://sessions.outside.test:8080/stuck-name"}

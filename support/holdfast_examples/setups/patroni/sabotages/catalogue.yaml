@@ -13,7 +13,7 @@
   kind: live
   change: "StatefulSet orders-db: the readiness probe checks only the port, not Patroni, so a former primary still gets writes"
   must_fail: [PG-105]
-  named_cause: "two members confirmed at the same time"
+  named_cause: "two members confirmed writes at the same time"
   origin: own
   steps:
     - patch:

@@ -6,7 +6,7 @@
   kind: live
   change: "the team uses the classic queue mails, which is stored on only one node"
   must_fail: [QU-101, QU-102, QU-104, QU-106]
-  named_cause: "the messages have no copy"
+  named_cause: "the messages are not replicated"
   origin: default of RabbitMQ
   profile: support/holdfast_examples/setups/rabbitmq/profile-classic.yaml
 - id: QU-S-02
