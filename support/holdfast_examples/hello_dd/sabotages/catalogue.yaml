@@ -203,7 +203,7 @@
   kind: live
   change: "ConfigMap hello-dd-settings CALL_TIMEOUT_S=0.4 for api-gateway"
   must_fail: [HD-243]
-  named_cause: "customers got nothing"
+  named_cause: "customers got no response"
   origin: own
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {CALL_TIMEOUT_S: "0.4"}}}
@@ -233,7 +233,7 @@
   kind: live
   change: "Service api-gateway: targets a port on which nothing listens"
   must_fail: [WB-101]
-  named_cause: "api-gateway leads to port 9, where no process listens"
+  named_cause: "api-gateway routes to port 9, where no process listens"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:
