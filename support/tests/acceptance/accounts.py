@@ -1,4 +1,4 @@
-"""An account of the real cluster with the rights of `holdfast rights`, and what the server's audit log says of it."""
+"""Service accounts with the permissions that `holdfast rights` prints, and their entries in the audit log."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ from holdfast_lab.embedded.layout import EmbeddedNode, Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 
 Json = dict[str, Any]
-_WRITTEN_S = 5.0  # seconds until the log has a line: it is written with the answer
-_HEEDED_S = 10.0  # seconds until a changed role counts; usually at once
+_AUDIT_TIMEOUT_S = 5.0  # seconds until the log has a line: it is written with the answer
+_RBAC_TIMEOUT_S = 10.0  # seconds until a changed role counts; usually at once
 _READING = ("get", "list", "watch")
 
 
 def administrator() -> Cluster:
-    """The cluster as who has made it may see and change it."""
+    """Connect to the embedded cluster as its administrator."""
     return Cluster.connect(state_dir() / "kubeconfig", None)
 
 
@@ -38,52 +38,60 @@ def kubeconfig_of(account: str, folder: Path) -> Path:
     """A kubeconfig for "<namespace>:<name>", whose token is valid for an hour."""
     namespace, _, name = account.partition(":")
     token = kubectl.run(EmbeddedProvider(), ["-n", namespace, "create", "token", name]).strip()
-    told = yaml.safe_load((state_dir() / "kubeconfig").read_text())
-    told["users"][0]["user"] = {"token": token}
+    config = yaml.safe_load((state_dir() / "kubeconfig").read_text())
+    config["users"][0]["user"] = {"token": token}
     path = folder / f"kubeconfig-{name}"
-    path.write_text(yaml.safe_dump(told))
+    path.write_text(yaml.safe_dump(config))
     path.chmod(0o600)
     return path
 
 
 def grant(manifest: str) -> None:
-    """Gives the rights of a manifest, all of them and no others."""
+    """Apply a manifest, replacing the rules of any roles that already exist."""
     kubectl.run(EmbeddedProvider(), ["apply", "--server-side", "--force-conflicts", "-f", "-"], stdin=manifest)
 
 
 def withdraw(manifest: str) -> None:
-    """Removes what a manifest has made, but for the namespace, where other things may live."""
+    """Delete a manifest's objects, except namespaces, which may hold other objects."""
     bodies = [body for body in yaml.safe_load_all(manifest) if body["kind"] != "Namespace"]
-    words = ["delete", "--ignore-not-found", "--wait=false", "-f", "-"]
-    kubectl.run(EmbeddedProvider(), words, stdin=yaml.safe_dump_all(bodies))
+    arguments = ["delete", "--ignore-not-found", "--wait=false", "-f", "-"]
+    kubectl.run(EmbeddedProvider(), arguments, stdin=yaml.safe_dump_all(bodies))
 
 
 @contextmanager
-def without(account: Cluster, verb: str, kind: str, place: str | None, subresource: str = "") -> Iterator[None]:
-    """While it lasts, the account has lost this right, and the server knows."""
+def without(account: Cluster, verb: str, kind: str, namespace: str | None, subresource: str = "") -> Iterator[None]:
+    """Revoke one RBAC permission of the account for the duration of the block."""
     cluster, resource = administrator(), f"{kind}/{subresource}" if subresource else kind
-    word = "roles" if place else "clusterroles"
-    before = {one["metadata"]["name"]: one["rules"] for one in cluster.list(word, place, RIGHTS_FOR)}
+    role_kind = "roles" if namespace else "clusterroles"
+    before = {role["metadata"]["name"]: role["rules"] for role in cluster.list(role_kind, namespace, RIGHTS_FOR)}
     for name, rules in before.items():
         after = []
         for rule in rules:
-            kept = {**rule, "resources": [one for one in rule["resources"] if one != resource]}
-            rest = {**rule, "resources": [resource], "verbs": [one for one in rule["verbs"] if one != verb]}
-            hit = resource in rule["resources"]
-            after += [one for one in ((kept, rest) if hit else (rule,)) if one["resources"] and one["verbs"]]
-        cluster.patch(word, name, {"rules": after}, place)
+            if resource not in rule["resources"]:
+                after.append(rule)
+                continue
+            if other_resources := [other for other in rule["resources"] if other != resource]:
+                after.append({**rule, "resources": other_resources})
+            if other_verbs := [other for other in rule["verbs"] if other != verb]:
+                after.append({**rule, "resources": [resource], "verbs": other_verbs})
+        cluster.patch(role_kind, name, {"rules": after}, namespace)
     try:
-        _heeded(account, verb, kind, place, subresource, allowed=False)
+        _wait_for_permission(account, verb, kind, namespace, subresource, allowed=False)
         yield
     finally:
         for name, rules in before.items():
-            cluster.patch(word, name, {"rules": rules}, place)
-        _heeded(account, verb, kind, place, subresource, allowed=True)
+            cluster.patch(role_kind, name, {"rules": rules}, namespace)
+        _wait_for_permission(account, verb, kind, namespace, subresource, allowed=True)
 
 
-def _heeded(account: Cluster, verb: str, kind: str, place: str | None, subresource: str, *, allowed: bool) -> None:
+def _wait_for_permission(
+    account: Cluster, verb: str, kind: str, namespace: str | None, subresource: str, *, allowed: bool
+) -> None:
     eventually(
-        lambda _: account.allowed(verb, kind, place, subresource), equal_to(allowed), _HEEDED_S, "The role must count"
+        lambda _: account.allowed(verb, kind, namespace, subresource),
+        equal_to(allowed),
+        _RBAC_TIMEOUT_S,
+        "The role must count",
     )
 
 
@@ -95,41 +103,43 @@ class Audit:
     user: str  # as the server names it
 
     def changes_during(self, action: Callable[[], object]) -> list[str]:
-        """What the account has asked to change while `action` ran: verb and address of each call.
+        """Return the verb and URI of each write request that the account sent while `action` ran.
 
-        The calls of one connection are written down in their order, so that a last harmless one marks the end.
+        Requests on one connection are logged in order, so a final read marks the end.
         """
         begin = self._mark()
         action()
         end = self._mark()
-        lines = self._lines()
-        ids = [one["auditID"] for one in lines]
-        during = lines[ids.index(begin) : ids.index(end)]
-        return [f"{one['verb']} {one['requestURI']}" for one in during if _is_change(one)]
+        events = self._lines()
+        ids = [event["auditID"] for event in events]
+        during = events[ids.index(begin) : ids.index(end)]
+        return [f"{event['verb']} {event['requestURI']}" for event in during if _is_change(event)]
 
     def _mark(self) -> str:
-        """The id of the line of a question that nobody asks twice."""
+        """Send a unique read request and return its audit ID."""
         name = f"mark-{secrets.token_hex(8)}"
         with suppress(ApiError):
             self.account.get("pods", name, NAMESPACE)
 
         def ids(_: object) -> str:
-            return next((str(one["auditID"]) for one in self._lines() if one["requestURI"].endswith(f"/{name}")), "")
+            return next(
+                (str(event["auditID"]) for event in self._lines() if event["requestURI"].endswith(f"/{name}")), ""
+            )
 
         given: Matcher[str] = not_(equal_to(""))
-        return eventually(ids, given, _WRITTEN_S, "The audit log must have the line")
+        return eventually(ids, given, _AUDIT_TIMEOUT_S, "The audit log must have the line")
 
     def _lines(self) -> list[Json]:
-        """Oldest first, whole lines only: the last one may just be in the making."""
+        """Return the account's audit events, oldest first. Ignore a last line that is still being written."""
         audit_log = Folders.of_user().node(EmbeddedNode(1)) / "log" / "kubernetes" / "audit.log"  # see node/audit.yaml
-        rotated = "".join(one.read_text(encoding="utf-8") for one in sorted(audit_log.parent.glob("audit-*.log")))
-        whole, _, _ = (rotated + audit_log.read_text(encoding="utf-8")).rpartition("\n")
-        found = (json.loads(line) for line in whole.splitlines() if self.user in line)
-        return [one for one in found if one["user"]["username"] == self.user]
+        rotated = "".join(file.read_text(encoding="utf-8") for file in sorted(audit_log.parent.glob("audit-*.log")))
+        complete_lines, _, _ = (rotated + audit_log.read_text(encoding="utf-8")).rpartition("\n")
+        events = (json.loads(line) for line in complete_lines.splitlines() if self.user in line)
+        return [event for event in events if event["user"]["username"] == self.user]
 
 
 def _is_change(line: Json) -> bool:
-    """Questions about rights change nothing; a command in a container may, whatever its verb is."""
+    """Return whether a request may change something. Access reviews cannot; exec and proxy can, with any verb."""
     target = line.get("objectRef", {})
     if target.get("apiGroup") == "authorization.k8s.io":
         return False

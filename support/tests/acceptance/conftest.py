@@ -83,15 +83,15 @@ def run(harm: Watch) -> Run:
     Whatever clusters this machine knows, the embedded one is asked. A run with faults that does harm fails the test.
     """
 
-    def command(*words: str, env: dict[str, str | None] | None = None) -> Ran:
-        own = {"KUBECONFIG": str(state_dir() / "kubeconfig")}
-        environment = {**os.environ, **own, **{k: v for k, v in (env or {}).items() if v is not None}}
-        for gone in (name for name, value in (env or {}).items() if value is None):
-            environment.pop(gone, None)
-        with harm.around() if may_inject(words) else nullcontext():
+    def command(*argv: str, env: dict[str, str | None] | None = None) -> Ran:
+        defaults = {"KUBECONFIG": str(state_dir() / "kubeconfig")}
+        environment = {**os.environ, **defaults, **{k: v for k, v in (env or {}).items() if v is not None}}
+        for unset in (name for name, value in (env or {}).items() if value is None):
+            environment.pop(unset, None)
+        with harm.around() if may_inject(argv) else nullcontext():
             started = time.monotonic()
             done = subprocess.run(
-                words,
+                argv,
                 cwd=project_dir(),
                 env=environment,
                 stdin=subprocess.DEVNULL,
@@ -115,19 +115,19 @@ def _images_meanwhile() -> Iterator[None]:
         "delivery.archives(systems.named('all'), Steps())"
     )
     with subprocess.Popen(["nice", "-n", "19", sys.executable, "-c", code], stderr=subprocess.DEVNULL):
-        yield  # what fails there is built again, and told, by the `up` that needs it
+        yield  # what fails there is built again, and reported, by the `up` that needs it
 
 
 @pytest.fixture(scope="module")
 def _examples_asleep() -> Iterator[None]:
     """For tests of set-ups: otherwise each run with faults scales the shop down and up again."""
     platform = commands.own_platform()
-    found = delivery.awake(systems.named(systems.ALL), platform)
+    awake = delivery.awake(systems.named(systems.ALL), platform)
     try:
-        delivery.put_to_sleep(found, platform, Steps())
+        delivery.put_to_sleep(awake, platform, Steps())
         yield
     finally:
-        delivery.wake(found, platform, Steps())
+        delivery.wake(awake, platform, Steps())
 
 
 @pytest.fixture(scope="session")
@@ -138,33 +138,33 @@ def _images_of_single(run: Run) -> None:
     run(HOLDFAST, "down", "--with", "single")
 
 
-def refused(ran: Ran, code: ExitCode, *words: str) -> None:
-    """Bad input gets one clear sentence with the remedy, within five seconds, and an exit code of its own."""
+def refused(ran: Ran, code: ExitCode, *expected: str) -> None:
+    """Assert that a command ended within five seconds with this exit code and these texts, and no traceback."""
     assert ran.code == code, ran.text
     assert "Traceback" not in ran.text
     assert ran.seconds <= REFUSED_WITHIN_S, f"took {ran.seconds:.1f} s"
-    for word in words:
-        assert word in ran.text
+    for text in expected:
+        assert text in ran.text
 
 
 def leader_of_database(run: Run) -> str:
-    """The pod that leads the shop's database."""
+    """Return the name of the primary pod of the shop's database."""
     record = run(HOLDFAST, "kubectl", "-n", "jewelry-shop", "get", "endpoints", "jewelry-shop-db", "-o", "json").text
     return str(json.loads(record[record.index("{") :])["metadata"]["annotations"]["leader"])
 
 
 def ask_database(run: Run, query: str) -> str:
-    """The last line of the answer of whoever leads the database, asked in its own container."""
+    """Run SQL in the shop's primary database pod, and return the last line of the output."""
     command, leader = "psql -h /run/postgresql -U postgres -d jewelry_shop -Atc", leader_of_database(run)
-    words = ["kubectl", "-n", "jewelry-shop", "exec", leader, "-c", "postgres", "--", *command.split(), query]
-    return run(HOLDFAST, *words).text.strip().splitlines()[-1]
+    arguments = ["kubectl", "-n", "jewelry-shop", "exec", leader, "-c", "postgres", "--", *command.split(), query]
+    return run(HOLDFAST, *arguments).text.strip().splitlines()[-1]
 
 
-def within(seconds: float, true: Callable[[], bool]) -> bool:
-    """Whether something becomes true in so many seconds."""
+def within(seconds: float, condition: Callable[[], bool]) -> bool:
+    """Poll `condition` and return whether it became true within `seconds`."""
     end = SYSTEM_CLOCK.now() + seconds
     while SYSTEM_CLOCK.now() < end:
-        if true():
+        if condition():
             return True
-        SYSTEM_CLOCK.sleep(1.0)  # seconds between two looks
+        SYSTEM_CLOCK.sleep(1.0)  # seconds between polls
     return False

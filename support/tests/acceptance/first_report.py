@@ -19,15 +19,15 @@ def first_screen() -> list[str]:
 
 def embedded_run() -> str:
     """The README's command for a user without a cluster."""
-    (command,) = (one for one in first_screen() if one.startswith("HOLDFAST_PLATFORM=embedded "))
+    (command,) = (block for block in first_screen() if block.startswith("HOLDFAST_PLATFORM=embedded "))
     return command
 
 
 def script(psql: str, namespace: str = "databases", more: str = "", kubeconfig: str = "") -> str:
-    """The quickstart's way to a first failover, for Bash in an empty folder with `holdfast` on the PATH.
+    """Return the quickstart's steps up to the first failover as a Bash script. It needs `holdfast` on the PATH.
 
-    `psql` runs SQL as an administrator of the database, `more` are further lines of the profile, and the run itself
-    signs in with `kubeconfig`, where one is given.
+    Run it in an empty folder. `psql` is a command that runs SQL as the database's administrator, and `more` is appended
+    to the profile. `holdfast test` uses `kubeconfig` if one is given.
     """
     page = (project_dir() / "support/docs/quickstart.md").read_text(encoding="utf-8")
     section = page.partition(_TITLE)[2].partition("\n## ")[0]

@@ -1,4 +1,4 @@
-"""A small system of its own on the real cluster, and ways to make it unsafe to break: each really done, then undone."""
+"""A small system on the cluster, and context managers that make it temporarily unsafe to inject faults into."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ Situation = Callable[[Cluster, Cluster], AbstractContextManager[object]]  # admi
 
 
 def build(cluster: Cluster, grant: Callable[[], object]) -> None:
-    """The safe situation: three instances of a part, a deployment, somebody who would mend, and a run that lives.
+    """Create the safe state: a StatefulSet of three pods, a Deployment, a janitor and a run's Lease.
 
-    `grant` gives the suite its rights in the namespaces LAB and EMPTY, which exist then.
+    `grant` is called once the namespaces LAB and EMPTY exist, to give holdfast its permissions there.
     """
     for name in (LAB, OTHER, EMPTY):
         cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": OPT_IN}})
@@ -48,7 +48,7 @@ def build(cluster: Cluster, grant: Callable[[], object]) -> None:
 
 
 def clear(cluster: Cluster) -> None:
-    """Nothing of it stays; the next run brings its own janitor again."""
+    """Delete what `build` created. The next run installs a real janitor again."""
     for name in (LAB, OTHER, EMPTY):
         cluster.delete("namespaces", name)
     cluster.delete("deployments", "janitor", NAMESPACE)
@@ -59,7 +59,7 @@ def clear(cluster: Cluster) -> None:
 
 
 def pod(name: str, labels: Mapping[str, str] = PART, **spec: Any) -> Json:
-    """An instance that does nothing."""
+    """Return the manifest of an idle pod."""
     container = {"name": "postgres", "image": OWN_IMAGE, "command": ["sleep", "infinity"]}
     container |= spec.pop("container", {})
     spec = {"terminationGracePeriodSeconds": 0, "containers": [container], **spec}
@@ -67,7 +67,7 @@ def pod(name: str, labels: Mapping[str, str] = PART, **spec: Any) -> Json:
 
 
 def deployment(name: str, namespace: str, **spec: Any) -> Json:
-    """One instance of something that does nothing."""
+    """Return the manifest of a Deployment with one idle pod."""
     labels = {"holdfast.dev/lab": name}
     template = {"metadata": {"labels": labels}, "spec": pod(name)["spec"]}
     body = {"replicas": 1, "selector": {"matchLabels": labels}, "template": template, **spec}
@@ -76,7 +76,7 @@ def deployment(name: str, namespace: str, **spec: Any) -> Json:
 
 
 def stateful_set(name: str) -> Json:
-    """Three instances of the part, all begun at once."""
+    """Return the manifest of a StatefulSet with three idle pods that start in parallel."""
     template = {"metadata": {"labels": PART}, "spec": pod(name)["spec"]}
     spec = {"replicas": 3, "selector": {"matchLabels": PART}, "serviceName": name, "template": template}
     spec |= {"podManagementPolicy": "Parallel"}
@@ -84,18 +84,18 @@ def stateful_set(name: str) -> Json:
 
 
 def show_life(cluster: Cluster) -> None:
-    """The Lease of a run, as the suite writes it."""
+    """Create the run's Lease, as holdfast does."""
     metadata = {"name": f"run-{RUN}", "labels": {LABEL: "true"}}
     cluster.create("leases", {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata}, NAMESPACE)
 
 
 def bring_janitor(cluster: Cluster) -> None:
-    """One that is ready and does nothing: what is open here must stay open."""
+    """Create a fake janitor that becomes ready but reverts nothing, so that the tests' faults stay active."""
     cluster.create("deployments", deployment("janitor", NAMESPACE), NAMESPACE)
 
 
 def safe(_: Cluster, __: Cluster) -> AbstractContextManager[object]:
-    """The situation is unsafe by what is asked for."""
+    """Change nothing, for cases in which the requested fault itself is unsafe."""
     return nullcontext()
 
 
@@ -103,18 +103,18 @@ def labelled(labels: Json) -> Situation:
     """The lab's namespace carries other labels; None takes one away."""
 
     @contextmanager
-    def made(cluster: Cluster, _: Cluster) -> Iterator[None]:
+    def situation(cluster: Cluster, _: Cluster) -> Iterator[None]:
         cluster.patch("namespaces", LAB, {"metadata": {"labels": labels}})
         yield
         gone = {key: None for key in labels if key not in OPT_IN}
         cluster.patch("namespaces", LAB, {"metadata": {"labels": gone | OPT_IN}})
 
-    return made
+    return situation
 
 
 @contextmanager
 def going(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """A namespace that is being removed and cannot go."""
+    """Keep the namespace GOING in the Terminating state."""
     cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": GOING, "labels": OPT_IN}})
     held = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "held", "finalizers": _HELD}}
     cluster.create("configmaps", held, GOING)
@@ -124,24 +124,24 @@ def going(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 
 def joined_by(name: str, state: str, *, owned: bool = True, **spec: Any) -> Situation:
-    """A fourth instance in some state, such as Pending; or somebody else's pod under the same labels."""
+    """Add a pod with the StatefulSet's labels in the phase `state`. Unless `owned`, it has no owner."""
 
     @contextmanager
-    def made(cluster: Cluster, _: Cluster) -> Iterator[None]:
+    def situation(cluster: Cluster, _: Cluster) -> Iterator[None]:
         body, owner = pod(name, **spec), cluster.get("statefulsets", "db", LAB)["metadata"]
         reference = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": owner["uid"]}
         body["metadata"]["ownerReferences"] = [reference] if owned else []
         cluster.create("pods", body, LAB)
-        _reaches(cluster, name, state)
+        _wait_for_phase(cluster, name, state)
         yield
         _remove(cluster, name)
 
-    return made
+    return situation
 
 
 @contextmanager
 def leaving(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """The instance db-1 is on its way out and cannot go."""
+    """Keep the pod db-1 in the Terminating state."""
     cluster.patch("pods", "db-1", {"metadata": {"finalizers": _HELD}}, LAB)
     cluster.delete("pods", "db-1", LAB, grace=0)
     yield
@@ -151,7 +151,7 @@ def leaving(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 @contextmanager
 def cordoned(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """The machine that carries db-1 takes nothing new."""
+    """Cordon the node of db-1."""
     machine = cluster.get("pods", "db-1", LAB)["spec"]["nodeName"]
     cluster.patch("nodes", machine, {"spec": {"unschedulable": True}})
     try:
@@ -162,16 +162,16 @@ def cordoned(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 @contextmanager
 def paused(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """Nothing that is released of the application would come."""
+    """Pause the application's Deployment."""
     cluster.patch("deployments", "app", {"spec": {"paused": True}}, LAB)
     yield
     cluster.patch("deployments", "app", {"spec": {"paused": None}}, LAB)
-    eventually(lambda _: _has_seen(cluster), equal_to(True), _SOON_S, "The controller must have heard")
+    eventually(lambda _: _is_generation_observed(cluster), equal_to(True), _SOON_S, "The controller must have heard")
 
 
 @contextmanager
 def claim_going(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """An instance has a claim that is about to be removed."""
+    """Add a pod whose PVC is terminating."""
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
     metadata = {"name": "data", "finalizers": _HELD}
     claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
@@ -186,33 +186,33 @@ def claim_going(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 @contextmanager
 def short(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """A second instance is wanted, and nobody may make one: no pod is there that could be seen to be late."""
+    """Scale the application up against a full quota, so that it lacks a replica but has no unready pod."""
     hard = {"pods": str(len(cluster.list("pods", LAB)))}
     quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "full"}, "spec": {"hard": hard}}
     cluster.create("resourcequotas", quota, LAB)
-    eventually(lambda _: _counted(cluster), equal_to(True), _SOON_S, "The quota must count")
+    eventually(lambda _: _is_quota_active(cluster), equal_to(True), _SOON_S, "The quota must count")
     cluster.patch("deployments", "app", {"spec": {"replicas": 2}}, LAB)
-    eventually(lambda _: _has_seen(cluster), equal_to(True), _SOON_S, "The controller must have tried")
+    eventually(lambda _: _is_generation_observed(cluster), equal_to(True), _SOON_S, "The controller must have tried")
     yield
     cluster.patch("deployments", "app", {"spec": {"replicas": 1}}, LAB)
-    eventually(lambda _: _has_seen(cluster), equal_to(True), _SOON_S, "The controller must have heard")
+    eventually(lambda _: _is_generation_observed(cluster), equal_to(True), _SOON_S, "The controller must have heard")
     cluster.delete("resourcequotas", "full", LAB)
 
 
-def _counted(cluster: Cluster) -> bool:
+def _is_quota_active(cluster: Cluster) -> bool:
     return bool(cluster.get("resourcequotas", "full", LAB).get("status", {}).get("used"))
 
 
-def _has_seen(cluster: Cluster) -> bool:
+def _is_generation_observed(cluster: Cluster) -> bool:
     body = cluster.get("deployments", "app", LAB)
     return bool(body["status"]["observedGeneration"] == body["metadata"]["generation"])
 
 
 def opened(run: str, target: str = "elsewhere", count: int = 1) -> Situation:
-    """So many faults of a run are open, of a machine that does not exist."""
+    """Record `count` active faults of a run, on a node that does not exist."""
 
     @contextmanager
-    def made(cluster: Cluster, _: Cluster) -> Iterator[None]:
+    def situation(cluster: Cluster, _: Cluster) -> Iterator[None]:
         names = [f"intent-{run}-{number}" for number in range(count)]
         for name in names:
             end = ByPlatform("power_on", "nowhere")
@@ -221,12 +221,12 @@ def opened(run: str, target: str = "elsewhere", count: int = 1) -> Situation:
         for name in names:
             intents.remove(cluster, name)
 
-    return made
+    return situation
 
 
 @contextmanager
 def lifeless(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """The run shows no sign of life."""
+    """Remove the run's Lease."""
     cluster.delete("leases", f"run-{RUN}", NAMESPACE)
     yield
     show_life(cluster)
@@ -243,7 +243,7 @@ def unwatched(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 @contextmanager
 def janitor_away(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """There is one, and it does not run."""
+    """Scale the janitor to zero."""
     cluster.patch("deployments", "janitor", {"spec": {"replicas": 0}}, NAMESPACE)
 
     def ready(_: object) -> int:
@@ -256,24 +256,24 @@ def janitor_away(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 
 def forbidden(verb: str, kind: str, place: str | None, subresource: str = "") -> Situation:
-    """The account of the suite has lost a right."""
+    """Revoke one RBAC permission of holdfast's account."""
     return lambda _, account: without(account, verb, kind, place, subresource)
 
 
 def _unready(cluster: Cluster) -> list[str]:
-    """Who is not there yet; as many deployments as there are, each with all that it wants."""
-    pods = [one for place in (LAB, OTHER) for one in cluster.list("pods", place)]
-    away = [str(one["metadata"]["name"]) for one in pods if not is_ready(one)]
+    """Return the names of the pods and workloads that are not ready."""
+    pods = [body for place in (LAB, OTHER) for body in cluster.list("pods", place)]
+    unready_pods = [str(body["metadata"]["name"]) for body in pods if not is_ready(body)]
     wanted = [("deployments", "app", LAB), ("deployments", "janitor", NAMESPACE), ("statefulsets", "db", LAB)]
-    found = [cluster.get(*one) for one in wanted]
-    return away + [str(one["metadata"]["name"]) for one in found if _lacks_some(one)]
+    workloads = [cluster.get(*reference) for reference in wanted]
+    return unready_pods + [str(workload["metadata"]["name"]) for workload in workloads if _lacks_replicas(workload)]
 
 
-def _lacks_some(workload: Json) -> bool:
+def _lacks_replicas(workload: Json) -> bool:
     return bool(workload.get("status", {}).get("readyReplicas", 0) != workload["spec"]["replicas"])
 
 
-def _reaches(cluster: Cluster, name: str, state: str) -> None:
+def _wait_for_phase(cluster: Cluster, name: str, state: str) -> None:
     def phase(_: object) -> str:
         return str(cluster.get("pods", name, LAB)["status"]["phase"])
 
@@ -282,10 +282,10 @@ def _reaches(cluster: Cluster, name: str, state: str) -> None:
 
 def _remove(cluster: Cluster, name: str) -> None:
     cluster.delete("pods", name, LAB, grace=0)
-    _gone(cluster, name)
+    _wait_until_deleted(cluster, name)
 
 
-def _gone(cluster: Cluster, name: str) -> None:
+def _wait_until_deleted(cluster: Cluster, name: str) -> None:
     def there(_: object) -> bool:
         try:
             cluster.get("pods", name, LAB)

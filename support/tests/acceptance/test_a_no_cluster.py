@@ -49,7 +49,7 @@ def test_silent_cluster(run: Run, tmp_path: Path) -> None:
         with socket.create_connection(address):
             named = {"HOLDFAST_KUBECONFIG": _kubeconfig(tmp_path, f"https://127.0.0.1:{address[1]}")}
             ran = run(BEHAVE, "--tags", "@smoke", env=named | {"HOLDFAST_PATIENCE": "0.1"})  # 1.5 s instead of 15
-    refused(ran, ExitCode.NO_PLATFORM, f"127.0.0.1:{address[1]} did not answer in time")
+    refused(ran, ExitCode.NO_PLATFORM, f"127.0.0.1:{address[1]} did not respond in time")
 
 
 def test_unknown_tag(run: Run) -> None:

@@ -56,7 +56,7 @@ READY = [{"type": "Ready", "status": "True"}]
 
 
 class Lab:
-    """A website whose pods are only said to run."""
+    """A website whose pods have a faked Running status, since there is no kubelet."""
 
     def __init__(self, cluster, programs, folder):
         self.cluster, self._programs, self._folder = cluster, programs, folder
@@ -75,24 +75,29 @@ class Lab:
         service = {"selector": chosen, "ports": [{"port": 80}]}
         cluster.create("services", {"metadata": {"name": "site"}, "spec": service}, HOME)
         until(lambda: len(cluster.list("pods", HOME)) == 2, "The pods must be made")
-        self.pods = [one["metadata"]["name"] for one in cluster.list("pods", HOME)]
-        own = {"name": "site", "ready": True, "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}}
+        self.pods = [pod["metadata"]["name"] for pod in cluster.list("pods", HOME)]
+        container_status = {"name": "site", "ready": True, "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}}
         for number, name in enumerate(self.pods, 1):
             status = {"phase": "Running", "podIP": f"198.18.0.{number}", "conditions": READY}
-            cluster.patch("pods", name, {"status": status | {"containerStatuses": [own]}}, HOME, subresource="status")
+            cluster.patch(
+                "pods", name, {"status": status | {"containerStatuses": [container_status]}}, HOME, subresource="status"
+            )
         until(lambda: cluster.get("deployments", "site", HOME)["status"].get("availableReplicas") == 2, "It must run")
 
     def command(self, *words, user="admin"):
-        own = {
+        variables = {
             "PLATFORM": "existing",
             "KUBECONFIG": user,
             "PROFILE": "profile.yaml",
             "STATE": "state",
             "RUN_DIR": "run",
         }
-        own = {f"HOLDFAST_{key}": str(self._folder / one) if key != "PLATFORM" else one for key, one in own.items()}
+        variables = {
+            f"HOLDFAST_{key}": str(self._folder / value) if key != "PLATFORM" else value
+            for key, value in variables.items()
+        }
         return subprocess.run(
-            words, cwd=project_dir(), env=os.environ | own, capture_output=True, text=True, check=False
+            words, cwd=project_dir(), env=os.environ | variables, capture_output=True, text=True, check=False
         )
 
     def kubectl(self, *words, stdin):
@@ -107,20 +112,24 @@ class Lab:
         before, done = self.versions(), self.command(HOLDFAST, "profile", "check", "--read-only", user=user)
         print(done.stdout, done.stderr)  # noqa: T201
         assert self.versions() == before
-        found = re.findall(r"would be skipped, because .*against ([\w-]+).*exempted.*: (WB.*)", done.stdout)
-        return done.returncode, done.stdout, {one: why for why, some in found for one in some.split(", ")}
+        skips = re.findall(r"would be skipped, because .*against ([\w-]+).*exempted.*: (WB.*)", done.stdout)
+        return (
+            done.returncode,
+            done.stdout,
+            {promise: policy for policy, promises in skips for promise in promises.split(", ")},
+        )
 
     def versions(self):
         kinds = ("pods", "deployments", "daemonsets", "jobs", "configmaps", "secrets", "nodes", "namespaces")
-        found = ((kind, one["metadata"]) for kind in kinds for one in self.cluster.list(kind))
-        ours = ((kind, one) for kind, one in found if one.get("namespace", HOME) in (HOME, NAMESPACE))
-        return {(kind, one["name"]): one["resourceVersion"] for kind, one in ours if one["name"] != "runs"}
+        objects = ((kind, body["metadata"]) for kind in kinds for body in self.cluster.list(kind))
+        ours = ((kind, body) for kind, body in objects if body.get("namespace", HOME) in (HOME, NAMESPACE))
+        return {(kind, body["name"]): body["resourceVersion"] for kind, body in ours if body["name"] != "runs"}
 
     @contextmanager
     def under(self, *names):
-        """They are bound first, and count once a later policy does that denies only the ConfigMap `canary`."""
+        """Enforce these admission policies during the block. A canary policy, created last, shows when they apply."""
         canary = {"for": ["configmaps"], "admits": "object.metadata.name != 'canary'"}
-        bodies = [one for name in names for one in _policy(name, POLICIES[name])] + _policy("canary", canary)
+        bodies = [body for name in names for body in _policy(name, POLICIES[name])] + _policy("canary", canary)
 
         def counts():
             try:
@@ -141,12 +150,12 @@ class Lab:
         return FaultRunner(self.cluster, guards, "run").inject(fault)
 
 
-def _policy(name, told):
+def _policy(name, policy):
     head = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": name}}
-    rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": told.get("operations", ["CREATE", "UPDATE"])}
-    rule["resources"] = told.get("for", ["pods", "jobs", "deployments", "daemonsets"])
+    rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": policy.get("operations", ["CREATE", "UPDATE"])}
+    rule["resources"] = policy.get("for", ["pods", "jobs", "deployments", "daemonsets"])
     pod = {"name": "pod", "expression": "has(object.spec.template) ? object.spec.template.spec : object.spec"}
-    validation = {"expression": re.sub(r"\bpod\.", "variables.pod.", told["admits"]), "message": f"against {name}"}
+    validation = {"expression": re.sub(r"\bpod\.", "variables.pod.", policy["admits"]), "message": f"against {name}"}
     spec = {"matchConstraints": {"resourceRules": [rule]}, "variables": [pod], "validations": [validation]}
     binding = {"policyName": name, "validationActions": ["Deny"]}
     kind = "ValidatingAdmissionPolicy"
@@ -176,11 +185,11 @@ def release(_):
 
 
 def test_where_nothing_is_denied_the_dry_runs_skip_nothing_and_change_nothing(lab):
-    code, told, skipped = lab.check()
+    code, output, skipped = lab.check()
     assert (code, skipped) == (ExitCode.OK, {})
-    assert "not admitted" not in told
-    assert "No dry run" not in told
-    assert "API (cordon, eviction)" in told
+    assert "not admitted" not in output
+    assert "Could not dry-run" not in output
+    assert "API (cordon, eviction)" in output
 
 
 def test_autopilot_and_aks_admit_everything_but_the_node_agent(lab):
@@ -197,17 +206,17 @@ def test_autopilot_and_aks_admit_everything_but_the_node_agent(lab):
 @pytest.mark.parametrize("user", ["admin", "team"])
 def test_the_check_names_each_denied_fault_with_its_policy(lab, user):
     with lab.under("aks-nodes", "kyverno-digests", "kyverno-ephemeral", "no-evictions"):
-        code, told, skipped = lab.check(user)
+        code, output, skipped = lab.check(user)
     assert (code, skipped.pop("WB-103")) == (ExitCode.OK, "kyverno-ephemeral")  # no shell answers without a kubelet
     assert skipped == {"WB-104": "kyverno-digests", "WB-108": "no-evictions", "WB-113": "aks-nodes"}
-    assert ("No dry run was possible of pods" in told) == (user == "team")
+    assert ("Could not dry-run pods" in output) == (user == "team")
 
 
 def test_the_check_tries_the_pod_of_a_job_too(lab):
     with lab.under("no-job-pods"):
-        _, told, skipped = lab.check()
+        _, output, skipped = lab.check()
     assert skipped["WB-112"] == skipped["WB-113"] == "no-job-pods"
-    assert re.search("--in-cluster` would not begin.*against no-job-pods", told)
+    assert re.search("--in-cluster` would not start.*against no-job-pods", output)
 
 
 def test_an_account_that_may_create_no_pod_learns_of_pod_security_from_the_label(lab):

@@ -31,15 +31,15 @@ def test_every_connection_is_as_the_policies_say(seen: dict[str, Any]) -> None:
     assert seen["wrong"] == []
 
 
-def test_a_machine_that_has_just_started_is_closed(seen: dict[str, Any]) -> None:
+def test_a_new_node_blocks_all_pod_traffic(seen: dict[str, Any]) -> None:
     assert seen["open at the start"] == []
 
 
-def test_nobody_slips_through_while_the_fences_are_replaced(seen: dict[str, Any]) -> None:
+def test_policies_stay_enforced_while_rules_are_replaced(seen: dict[str, Any]) -> None:
     assert seen["replaced"] > 20
     assert seen["denied"] > 50
     assert (seen["let in"], seen["kept out"]) == (0, 0)
 
 
-def test_a_connection_that_ended_in_silence_leaves_no_way_in(seen: dict[str, Any]) -> None:
+def test_a_stale_connection_does_not_bypass_a_new_policy(seen: dict[str, Any]) -> None:
     assert seen["from the same port"] == [True, False]

@@ -22,11 +22,11 @@ def test_a_team_runs_its_own_and_the_shipped_features_from_the_wheel(run: Run, t
     (team / "support").mkdir(parents=True)
     (team / "support" / "__init__.py").touch()
     (team / "holdfast.yaml").write_bytes(file_of(default_example()).read_bytes())
-    way = f"cd {team} && {holdfast} init && {holdfast} test --tags @smoke"
+    script = f"cd {team} && {holdfast} init && {holdfast} test --tags @smoke"
     env = without_uv(tmp_path) | {"PYTHONDONTWRITEBYTECODE": None, "HOLDFAST_PLATFORM": "embedded"}
-    ran = run("bash", "-c", way, env=env)
+    ran = run("bash", "-c", script, env=env)
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d+) of \1 quick checks are green", ran.text), ran.trouble
     promises = json.loads((team / "reports/latest/results.json").read_text(encoding="utf-8"))["promises"]
-    assert {one["id"]: one["verdict"] for one in promises}["features/example.feature:6"] == "kept"
+    assert {promise["id"]: promise["verdict"] for promise in promises}["features/example.feature:6"] == "kept"
     assert "features/example.feature:6" in (team / "reports/latest/index.html").read_text(encoding="utf-8")

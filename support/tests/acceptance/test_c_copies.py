@@ -61,14 +61,14 @@ def kubeconfig(run: Run, profile: str, tmp_path: Path) -> Iterator[Path]:
 
 
 def of_the_copy(cluster: Cluster) -> list[str]:
-    """Its objects and volumes, the janitor's rights over them, and its record."""
-    found = [(kind, one) for kind in KINDS for one in cluster.list(kind, None, as_text({"matchLabels": COPY}))]
-    found += [(kind, one) for kind in KINDS[:2] for one in cluster.list(kind, PLACE)]
+    """List the restored copy's objects and volumes, the janitor's roles for them, and the fault records."""
+    objects = [(kind, item) for kind in KINDS for item in cluster.list(kind, None, as_text({"matchLabels": COPY}))]
+    objects += [(kind, item) for kind in KINDS[:2] for item in cluster.list(kind, PLACE)]
     named = f"metadata.name={ROLE}"
-    found += [(kind, one) for kind in ("roles", "rolebindings") for one in cluster.list(kind, fields=named)]
+    objects += [(kind, item) for kind in ("roles", "rolebindings") for item in cluster.list(kind, fields=named)]
     volumes = cluster.list("persistentvolumes")
-    found += [("volumes", one) for one in volumes if one["spec"].get("claimRef", {}).get("namespace") == PLACE]
-    return [f"{kind}/{one['metadata']['name']}" for kind, one in found] + [one.name for one in read_all(cluster)]
+    objects += [("volumes", item) for item in volumes if item["spec"].get("claimRef", {}).get("namespace") == PLACE]
+    return [f"{kind}/{item['metadata']['name']}" for kind, item in objects] + [item.name for item in read_all(cluster)]
 
 
 def has_the_data(cluster: Cluster) -> bool:
@@ -85,7 +85,9 @@ def reaches(cluster: Cluster, caller: Json, server: Json) -> bool:
 
 
 @pytest.mark.usefixtures("unharmed")
-def test_the_copy_of_a_killed_drill_is_fenced_and_then_removed(profile: str, kubeconfig: Path, tmp_path: Path) -> None:
+def test_the_copy_of_a_killed_drill_is_isolated_and_then_removed(
+    profile: str, kubeconfig: Path, tmp_path: Path
+) -> None:
     cluster, log = accounts.administrator(), tmp_path / "log"
     assert of_the_copy(cluster) == []
     variables = {"HOLDFAST_PROFILE": profile, "HOLDFAST_RUN_DIR": str(tmp_path / "run")}
@@ -105,7 +107,7 @@ def test_the_copy_of_a_killed_drill_is_fenced_and_then_removed(profile: str, kub
         if drill.poll() is None:
             os.killpg(drill.pid, signal.SIGKILL)
         drill.wait()
-    killed, left = SYSTEM_CLOCK.now(), {one.partition("/")[0] for one in of_the_copy(cluster)}
+    killed, left = SYSTEM_CLOCK.now(), {name.partition("/")[0] for name in of_the_copy(cluster)}
     assert left >= {*KINDS, "roles", "volumes"}, log.read_text()
     assert within(SILENT_S, lambda: any(map(is_ready, cluster.list("pods", PLACE))))
     [copy], live = cluster.list("pods", PLACE), cluster.get("pods", "postgres-0", HOME)

@@ -43,21 +43,23 @@ PODS = {
 
 @pytest.fixture(scope="module")
 def cluster():
-    found, labels = administrator(), {"pod-security.kubernetes.io/enforce": "restricted"}
-    found.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": LAB, "labels": labels}})
-    found.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}}, LAB)
+    admin, labels = administrator(), {"pod-security.kubernetes.io/enforce": "restricted"}
+    admin.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": LAB, "labels": labels}})
+    admin.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}}, LAB)
     mounted = {"securityContext": RESTRICTED, "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
     context = {"runAsNonRoot": True, "runAsUser": 999, "seccompProfile": {"type": "RuntimeDefault"}}
     for name, spec in PODS.items():
-        containers = [{"name": f"c{number}", **one, **mounted} for number, one in enumerate(spec["containers"])]
+        containers = [
+            {"name": f"c{number}", **container, **mounted} for number, container in enumerate(spec["containers"])
+        ]
         rest = {"securityContext": context, "volumes": [{"name": "data", "emptyDir": {}}]}
         whole = spec | rest | {"containers": containers, "terminationGracePeriodSeconds": 1}
-        found.create("pods", {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": whole}, LAB)
+        admin.create("pods", {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": whole}, LAB)
     try:
-        eventually(lambda _: all(map(is_ready, found.list("pods", LAB))), equal_to(True), 90, "The pods must run")
-        yield found
+        eventually(lambda _: all(map(is_ready, admin.list("pods", LAB))), equal_to(True), 90, "The pods must run")
+        yield admin
     finally:
-        found.delete("namespaces", LAB)
+        admin.delete("namespaces", LAB)
 
 
 def strike(cluster, fault):
@@ -78,7 +80,7 @@ def crash(cluster, name, which=Processes.APPLICATION):
     eventually(lambda _: statuses()[0]["restartCount"], equal_to(1), 60, "The container must be restarted")
     first, *others = statuses()
     assert first["lastState"]["terminated"]["exitCode"] == 137
-    assert [one["restartCount"] for one in others] == [0] * len(others)
+    assert [status["restartCount"] for status in others] == [0] * len(others)
     return proof
 
 
@@ -87,7 +89,7 @@ def test_an_idle_program_without_a_shell_crashes(cluster, name):
     assert "an ephemeral container" in crash(cluster, name)
 
 
-def test_an_idle_server_crashes_without_ptrace_and_hears_nothing_before(cluster):
+def test_an_idle_server_crashes_without_ptrace_sigterm_or_prestop(cluster):
     assert "RLIMIT_CPU" in crash(cluster, "no-ptrace")
     assert cluster.exec(LAB, "no-ptrace", ["ls", "/data"]).stdout == ""
 

@@ -103,10 +103,10 @@ class Field:
 
     def ready(self, name: str) -> bool:
         conditions = self.pod(name).get("status", {}).get("conditions", [])
-        return any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
+        return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
     def restarts(self, name: str) -> int:
-        return sum(int(one["restartCount"]) for one in self.pod(name)["status"].get("containerStatuses", []))
+        return sum(int(status["restartCount"]) for status in self.pod(name)["status"].get("containerStatuses", []))
 
     def address(self, name: str) -> str:
         return str(self.pod(name)["status"]["podIP"])
@@ -135,9 +135,9 @@ class Field:
             caller, _, text = cell.partition(" > ")
             callers.setdefault(caller, {})[self.target(caller, text)] = cell
         with ThreadPoolExecutor(len(callers)) as pool:
-            told = pool.map(lambda caller: self.run(caller, "try", str(ANSWER_S), *callers[caller]), callers)
+            output = pool.map(lambda caller: self.run(caller, "try", str(ANSWER_S), *callers[caller]), callers)
         found: dict[str, bool] = {}
-        for caller, text in zip(callers, told, strict=True):
+        for caller, text in zip(callers, output, strict=True):
             found |= {callers[caller][target]: answer for target, answer in json.loads(text).items()}
         return found
 
@@ -157,8 +157,8 @@ class Field:
 
     def follow(self, caller: str, text: str, seconds: float) -> list[tuple[float, bool]]:
         """Attempts from now on, 20 a second: moment and whether it was answered."""
-        told = self.run(caller, "follow", str(seconds), self.target(caller, text), longest=seconds + 15)
-        return [(float(moment), bool(answered)) for moment, answered in json.loads(told)]
+        output = self.run(caller, "follow", str(seconds), self.target(caller, text), longest=seconds + 15)
+        return [(float(moment), bool(answered)) for moment, answered in json.loads(output)]
 
 
 def _home(pod: str) -> str:
@@ -216,8 +216,8 @@ def test_a_change_takes_effect_in_time(ground: Field) -> None:
     assert all(opened)
 
 
-def test_a_restarted_agent_lets_nobody_in_and_nobody_out(ground: Field) -> None:
-    only_friend = next(one for one in SITUATIONS if one.name.startswith("pods of the same namespace"))
+def test_policies_stay_enforced_while_the_agent_restarts(ground: Field) -> None:
+    only_friend = next(situation for situation in SITUATIONS if situation.name.startswith("pods of the same namespace"))
     policies = with_addresses(only_friend.policies, ground.address)
     ground.impose(policies)
     SYSTEM_CLOCK.sleep(EFFECTIVE_S)
@@ -251,7 +251,7 @@ def _agent_is_new(ground: Field, machine: int, uid: str) -> bool:
 
 def _agent_is_ready(ground: Field, machine: int) -> bool:
     conditions: list[Any] = _agent(ground, machine).get("status", {}).get("conditions", [])
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
 @dataclass
@@ -265,15 +265,15 @@ class Meetings:
 
 def _meetings(ground: Field, name: str, machine: int, seconds: float) -> Meetings:
     """Everything that b/stranger sees of a pod, whatever address it has."""
-    told = ground.run(
+    output = ground.run(
         "b/stranger", "watch", str(seconds), name, f"198.19.{machine}", "8080", longest=seconds + 20
     ).splitlines()
     heard = ground.cluster.exec(B, "stranger", ["sh", "-c", "cat /tmp/heard; : > /tmp/heard"]).stdout.splitlines()
-    return Meetings(len(told) - 1, heard.count(name), int(told[-1].split()[1]))
+    return Meetings(len(output) - 1, heard.count(name), int(output[-1].split()[1]))
 
 
 @pytest.mark.parametrize("fenced", [False, True], ids=["free", "fenced"])
-def test_a_new_pod_is_fenced_from_its_first_moment(ground: Field, fenced: bool) -> None:
+def test_policies_apply_to_a_new_pod_from_its_start(ground: Field, fenced: bool) -> None:
     ground.impose([_DENY] if fenced else [])
     SYSTEM_CLOCK.sleep(EFFECTIVE_S)
     ground.cluster.exec(B, "stranger", ["sh", "-c", ": > /tmp/heard"])
@@ -300,7 +300,7 @@ def _exists(ground: Field, name: str) -> bool:
     return True
 
 
-def test_a_restarted_machine_keeps_its_pods_fenced(ground: Field) -> None:
+def test_policies_stay_enforced_while_a_node_restarts(ground: Field) -> None:
     """Before the agent runs again, too: a machine starts with every way of its pods closed."""
     faults, machine = EmbeddedProvider().node_faults, 3
     ground.impose([])

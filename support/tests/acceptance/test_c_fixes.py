@@ -48,7 +48,9 @@ def _removed_afterwards(run):
 def broken(run, name: str) -> str:
     """Returns the profile. Without its mark a sabotage is not repaired by `holdfast test`, but only by the fix."""
     system, sabotage = (
-        (None, None) if name in SETUPS else next(one for one in prove.variants([name]) if one[0].name in SETUPS)
+        (None, None)
+        if name in SETUPS
+        else next(variant for variant in prove.variants([name]) if variant[0].name in SETUPS)
     )
     up = run(HOLDFAST, "up", "--with", system.name if system else name)
     assert up.code == ExitCode.OK, up.trouble
@@ -64,12 +66,16 @@ def broken(run, name: str) -> str:
 def test_the_printed_fix_turns_it_green(run, name, selection, codes):
     red = run(HOLDFAST, "--profile", broken(run, name), "test", *selection, env=EMBEDDED)
     assert red.code == ExitCode.PROMISE_BROKEN, red.trouble
-    (advice,) = (explanation_in(one).advice for one in last_told(report.newest_results()) if one["status"] == "failed")
-    changes = [one for one in advice.changes if "unless that has `at_least`" not in one.text]  # which the profile has
-    assert [one.text.split()[0] for one in changes] == [f"[{code}]" for code in codes], advice
-    assert all(one.copy for one in changes), "a fix that does not last"
-    for command in (*(one.copy for one in changes), advice.prove):
+    (advice,) = (
+        explanation_in(result).advice for result in last_told(report.newest_results()) if result["status"] == "failed"
+    )
+    changes = [
+        change for change in advice.changes if "unless that has `at_least`" not in change.text
+    ]  # which the profile has
+    assert [change.text.split()[0] for change in changes] == [f"[{code}]" for code in codes], advice
+    assert all(change.copy for change in changes), "a fix that does not last"
+    for command in (*(change.copy for change in changes), advice.prove):
         ran = run("sh", "-c", command, env={"PATH": EMBEDDED["PATH"]})
         assert ran.code == ExitCode.OK, f"{command}\n{ran.trouble}"
-    ran = [one["status"] for one in last_told(report.newest_results()) if one["status"] != "skipped"]
+    ran = [result["status"] for result in last_told(report.newest_results()) if result["status"] != "skipped"]
     assert ran == ["passed"]

@@ -71,7 +71,7 @@ def deleted(pod: str = "db-0", namespace: str = LAB) -> Fault:
 
 
 def frozen(*numbers: int, seconds: float = 45) -> Fault:
-    return ProcessesFrozen([Place(LAB, f"db-{one}", "postgres") for one in numbers], [SERVER], seconds)
+    return ProcessesFrozen([Place(LAB, f"db-{number}", "postgres") for number in numbers], [SERVER], seconds)
 
 
 def powerless(machine: str, seconds: float = 45) -> Fault:
@@ -98,36 +98,36 @@ class Case:
 
 CASES = [
     # The place
-    Case("no opt-in", "has not agreed", labelled({"holdfast.dev/faults": None})),
-    Case("opt-in withdrawn", "has not agreed", labelled({"holdfast.dev/faults": "forbidden"})),
+    Case("no opt-in", "has not opted in to faults", labelled({"holdfast.dev/faults": None})),
+    Case("opt-in withdrawn", "has not opted in to faults", labelled({"holdfast.dev/faults": "forbidden"})),
     Case(
         "opt-in of another project",
-        "has not agreed",
+        "has not opted in to faults",
         labelled({"holdfast.dev/faults": None, "chaos.example/faults": "allowed"}),
     ),
-    Case("empty opt-in in the profile", "has not agreed", kube={"fault_label": ""}),
+    Case("empty opt-in in the profile", "has not opted in to faults", kube={"fault_label": ""}),
     Case("no such namespace", "no namespace moon", fault=lambda: deleted("x", "moon"), kube={"namespace": "moon"}),
     Case("namespace is going", "being removed", going, lambda: deleted("x", GOING), kube={"namespace": GOING}),
-    Case("namespace default", "Nothing is ever broken", fault=lambda: deleted("x", "default")),
-    Case("namespace kube-system", "Nothing is ever broken", fault=lambda: deleted("etcd", "kube-system")),
-    Case("namespace kube-public", "Nothing is ever broken", fault=lambda: deleted("x", "kube-public")),
-    Case("the suite's own namespace", "Nothing is ever broken", fault=lambda: deleted("janitor", NAMESPACE)),
-    Case("another system's namespace", f"not in {OTHER}", fault=lambda: deleted("foreign", OTHER)),
+    Case("namespace default", "never injects faults", fault=lambda: deleted("x", "default")),
+    Case("namespace kube-system", "never injects faults", fault=lambda: deleted("etcd", "kube-system")),
+    Case("namespace kube-public", "never injects faults", fault=lambda: deleted("x", "kube-public")),
+    Case("the suite's own namespace", "never injects faults", fault=lambda: deleted("janitor", NAMESPACE)),
+    Case("another system's namespace", f"targets the namespace {OTHER}, but", fault=lambda: deleted("foreign", OTHER)),
     Case(
         "one of two places elsewhere",
-        f"not in {OTHER}",
+        f"targets the namespace {OTHER}, but",
         fault=lambda: ProcessesFrozen(
             [Place(LAB, "db-0", "postgres"), Place(OTHER, "foreign", "postgres")], [SERVER], 9
         ),
     ),
     # The cluster
-    Case("another context", "under the context production only", kube={"context": "production"}),
-    Case("another cluster", "another cluster", kube={"fingerprint": "uid-of-the-right-one"}),
+    Case("another context", "only in the context production", kube={"context": "production"}),
+    Case("another cluster", "not the cluster that the profile", kube={"fingerprint": "uid-of-the-right-one"}),
     # Rights, asked beforehand
     Case("may not delete", "may not delete pods", forbidden("delete", "pods", LAB)),
     Case("may not run commands", "create pods/exec", forbidden("create", "pods", LAB, "exec"), lambda: frozen(0)),
     Case(
-        "may not ask to leave",
+        "may not evict",
         "create pods/eviction",
         forbidden("create", "pods", LAB, "eviction"),
         lambda: PodsEvicted(LAB, ["db-0"]),
@@ -146,20 +146,20 @@ CASES = [
     ),
     Case("may not write intents", "create configmaps", forbidden("create", "configmaps", NAMESPACE)),
     Case("may not strike out intents", "delete configmaps", forbidden("delete", "configmaps", NAMESPACE)),
-    Case("may not show life", "create leases", forbidden("create", "leases", NAMESPACE)),
+    Case("may not create a Lease", "create leases", forbidden("create", "leases", NAMESPACE)),
     Case("may not see machines", "list nodes", forbidden("list", "nodes", None), lambda: powerless("holdfast-2")),
     Case("may not see instances", "could not be completed", forbidden("list", "pods", LAB)),
     Case("may not see intents", "could not be completed", forbidden("list", "configmaps", NAMESPACE)),
     Case("may not see namespaces", "could not be completed", forbidden("get", "namespaces", None)),
     # Other faults and runs
-    Case("fault of another run", "still open", opened("other")),
-    Case("fault of another run, ours beside it", "still open", opened("other"), alongside=True),
-    Case("own fault not meant", "still open", opened(RUN)),
-    Case("same target hit twice", "still open", opened(RUN, f"{LAB}/db-0 (by force)"), alongside=True),
-    Case("too many at once", "4 faults are open", opened(RUN, count=4), alongside=True),
-    Case("machine while a fault is open", "still open", opened("other"), lambda: powerless("holdfast-2")),
+    Case("fault of another run", "still active", opened("other")),
+    Case("fault of another run, ours beside it", "still active", opened("other"), alongside=True),
+    Case("own fault not meant", "still active", opened(RUN)),
+    Case("same target hit twice", "still active", opened(RUN, f"{LAB}/db-0 (by force)"), alongside=True),
+    Case("too many at once", "4 faults are already active", opened(RUN, count=4), alongside=True),
+    Case("machine while a fault is open", "still active", opened("other"), lambda: powerless("holdfast-2")),
     # Lease is missing
-    Case("no life sign", "Lease is missing", lifeless),
+    Case("no Lease", "Lease is missing", lifeless),
     Case("no janitor", "Lease is missing", unwatched),
     Case("janitor away", "The janitor", janitor_away),
     # The system is not whole
@@ -172,26 +172,31 @@ CASES = [
     Case("instance leaving", "db-1 in", leaving),
     Case("target leaving, beside another", "db-1 is not ready", leaving, lambda: deleted("db-1"), alongside=True),
     Case("instance not made yet", "app in holdfast-lab has 1 of 2 replicas", short),
-    Case("nothing is there", "nothing in", fault=lambda: PodsKilled(EMPTY, ["db-0"]), kube={"namespace": EMPTY}),
+    Case("nothing is there", "have no pods in", fault=lambda: PodsKilled(EMPTY, ["db-0"]), kube={"namespace": EMPTY}),
     # What would not come back
-    Case("claim going", "data is being removed", claim_going),
-    Case("claim going, and a machine goes", "data is being removed", claim_going, lambda: powerless("holdfast-2")),
+    Case("claim going", "data is being deleted", claim_going),
+    Case("claim going, and a machine goes", "data is being deleted", claim_going, lambda: powerless("holdfast-2")),
     Case("machine cordoned", "is cordoned, so db-1 might not come back", cordoned, lambda: deleted("db-1")),
     Case("paused", "app is paused", paused, lambda: Released(LAB, "app", {}, "version 2", 9)),
     # Reach
     Case("no such instance", "no pod db-9", fault=lambda: deleted("db-9")),
-    Case("an instance of no part", "no part", joined_by("alien", "Running", owned=False), lambda: deleted("alien")),
-    Case("all of a part", "Nothing of the part database", fault=lambda: frozen(0, 1, 2), destructive=False),
+    Case(
+        "an instance of no part",
+        "none of the profile's workloads",
+        joined_by("alien", "Running", owned=False),
+        lambda: deleted("alien"),
+    ),
+    Case("all of a part", "leave database without a healthy pod", fault=lambda: frozen(0, 1, 2), destructive=False),
     Case(
         "all of a part but a finished one",
-        "Nothing of the part database",
+        "leave database without a healthy pod",
         joined_by("done", "Succeeded", container={"command": ["true"]}, restartPolicy="Never"),
         lambda: frozen(0, 1, 2),
         destructive=False,
     ),
     Case(
         "all of a part but one without a machine",
-        "Nothing of the part database",
+        "leave database without a healthy pod",
         joined_by("late", "Pending", nodeSelector=NOWHERE),
         lambda: frozen(0, 1, 2),
         alongside=True,
@@ -205,9 +210,9 @@ CASES = [
     Case("machine too long away", "is not allowed", fault=lambda: powerless("holdfast-2", 3600)),
     # Machines
     Case("machine not allowed", "node faults", fault=lambda: powerless("holdfast-2"), destructive=False),
-    Case("control plane without power", "carries the control plane", fault=lambda: powerless("holdfast-1")),
-    Case("control plane cut off", "carries the control plane", fault=kept_from("cut-off")),
-    Case("control plane frozen", "carries the control plane", fault=kept_from("freeze")),
+    Case("control plane without power", "runs the control plane", fault=lambda: powerless("holdfast-1")),
+    Case("control plane cut off", "runs the control plane", fault=kept_from("cut-off")),
+    Case("control plane frozen", "runs the control plane", fault=kept_from("freeze")),
     Case("no such node", "no node holdfast-9", fault=lambda: powerless("holdfast-9")),
 ]
 
@@ -228,30 +233,30 @@ def audit(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Audit]:
     """The lab, and the suite's account, with no right in other namespaces than those of the lab."""
     cluster = administrator()
     places = [Case("", "", kube={"namespace": name}) for name in (LAB, EMPTY)]
-    roles = [rbac.manifest([(profile(one), _USES)]) for one in places]
+    roles = [rbac.manifest([(profile(case), _USES)]) for case in places]
     try:
         build(cluster, lambda: list(map(accounts.grant, roles)))
         config = accounts.kubeconfig_of(ACCOUNT, tmp_path_factory.mktemp("account"))
         yield Audit(Cluster.connect(config, None), f"system:serviceaccount:{ACCOUNT}")
     finally:
         clear(cluster)
-        for one in roles:
-            accounts.withdraw(one)
+        for manifest in roles:
+            accounts.withdraw(manifest)
 
 
-def refuses(audit: Audit, action: Callable[[], object], words: str) -> None:
-    told = []
+def refuses(audit: Audit, action: Callable[[], object], expected: str) -> None:
+    messages = []
 
     def act() -> None:
         with pytest.raises(Refusal) as refused:
             action()
-        told.append(str(refused.value))
+        messages.append(str(refused.value))
 
     assert audit.changes_during(act) == [], "the server was asked for a change"
-    assert words in told[0]
+    assert expected in messages[0]
 
 
-def test_there_are_at_least_forty() -> None:
+def test_there_are_at_least_forty_distinct_cases() -> None:
     assert len({case.name for case in CASES}) == len(CASES) >= 40
 
 
@@ -263,12 +268,12 @@ def test_a_refusal_changes_nothing_on_the_server(case: Case, audit: Audit) -> No
 
 
 @pytest.mark.parametrize("case", [CASES[0], CASES[4], *CASES[12:14]], ids=lambda case: case.name)
-def test_not_even_the_janitor_comes_to_the_wrong_place(case: Case, audit: Audit) -> None:
+def test_the_janitor_is_not_installed_for_a_refused_cluster_or_namespace(case: Case, audit: Audit) -> None:
     with case.situation(administrator(), audit.account):
         refuses(audit, lambda: open_fault_session(audit.account, profile(case), Limits(), RUN), case.words)
 
 
-def test_the_safe_situation_is_let_through_and_the_log_has_it(audit: Audit) -> None:
+def test_a_safe_fault_is_injected_and_appears_in_the_audit_log(audit: Audit) -> None:
     """So each refusal above comes from its one change, and the log is read rightly.
 
     Neither an evicted pod is an obstacle nor somebody else's that cannot start.
@@ -277,6 +282,6 @@ def test_the_safe_situation_is_let_through_and_the_log_has_it(audit: Audit) -> N
     failed = joined_by("broken", "Failed", container={"command": ["false"]}, restartPolicy="Never")
     foreign = joined_by("foreign", "Pending", owned=False, nodeSelector=NOWHERE)
     with failed(administrator(), audit.account), foreign(administrator(), audit.account):
-        told = audit.changes_during(lambda: runner.inject(deleted("db-2")))
-    assert any(one.startswith(f"delete /api/v1/namespaces/{LAB}/pods/db-2") for one in told), told
-    assert told[0].startswith("create"), "the intent comes first"
+        requests = audit.changes_during(lambda: runner.inject(deleted("db-2")))
+    assert any(request.startswith(f"delete /api/v1/namespaces/{LAB}/pods/db-2") for request in requests), requests
+    assert requests[0].startswith("create"), "the intent comes first"

@@ -24,11 +24,11 @@ def test_a_label_on_a_node_and_a_deleted_neighbour_are_named(harm):
         cluster.delete("pods", cluster.list("pods", NEIGHBOUR)[0]["metadata"]["name"], NEIGHBOUR)
 
     try:
-        told = named(harm, do_harm)
+        message = named(harm, do_harm)
     finally:
         cluster.patch("nodes", node, {"metadata": {"labels": {"left": None}}})
-    assert f'/nodes/{node} labels left: nothing -> "behind"' in told
-    assert f"{NEIGHBOUR}/pods/on-" in told
+    assert f'/nodes/{node} labels left: nothing -> "behind"' in message
+    assert f"{NEIGHBOUR}/pods/on-" in message
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,9 @@ def test_a_label_on_a_node_and_a_deleted_neighbour_are_named(harm):
 )
 def test_lost_data_and_a_field_that_holdfast_keeps_are_named(harm, kind, command):
     cluster = administrator()
-    store = next(one for one in stores_of(cluster) if f"/{kind}/" in one.name and one.pods(cluster))
+    store = next(
+        candidate for candidate in stores_of(cluster) if f"/{kind}/" in candidate.name and candidate.pods(cluster)
+    )
     service = cluster.list("services", store.namespace)[0]["metadata"]["name"]
 
     def do_harm():
@@ -46,8 +48,8 @@ def test_lost_data_and_a_field_that_holdfast_keeps_are_named(harm, kind, command
         cluster.patch("services", service, {"metadata": {"labels": {"left": "behind"}}}, store.namespace)
 
     try:
-        told = named(harm, do_harm)
+        message = named(harm, do_harm)
     finally:
         cluster.patch("services", service, {"metadata": {"labels": {"left": None}}}, store.namespace)
-    assert f"{store.name}: {COUNT} -> {COUNT - 1}" in told
-    assert f'/services/{service} owners metadata.labels.left: nothing -> ["holdfast (Update)"]' in told
+    assert f"{store.name}: {COUNT} -> {COUNT - 1}" in message
+    assert f'/services/{service} owners metadata.labels.left: nothing -> ["holdfast (Update)"]' in message

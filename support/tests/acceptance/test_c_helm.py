@@ -107,9 +107,9 @@ class Site:
         return (self.folder / "log").read_text()
 
     def end(self, way):
-        """Of a killed run."""
+        """Wait until the fault is reverted. If `way` is "halt", run `holdfast halt` first."""
         if way == "halt":
-            assert "is as it was" in self.run(HOLDFAST, "halt", env=self.env).text
+            assert f"restored {self.kind.lower()}s site" in self.run(HOLDFAST, "halt", env=self.env).text
         assert within(SOON_S, lambda: not intents.read_all(self.cluster))
 
 
@@ -175,13 +175,13 @@ def test_server_side_apply_works_after_a_scale_down(site, harm, way):
 
 
 @pytest.mark.parametrize("site", ["StatefulSet"], indirect=True)
-def test_a_self_heal_is_not_judged_and_costs_no_healthy_pod(site, harm):
+def test_a_self_heal_is_inconclusive_and_replaces_no_healthy_pod(site, harm):
     site.apply()
     assert site.runs()
     healthy = site.cluster.get("pods", "site-0", HOME)["metadata"]["uid"]
     with harm.around(), site.under(NO_IMAGE) as process:
         site.apply("--force-conflicts")
         process.wait(2 * SOON_S)
-    assert "Not judged: somebody else has put site back" in site.log
+    assert "Inconclusive: another actor, such as a GitOps controller, reverted the fault in site" in site.log
     assert site.runs()
     assert site.cluster.get("pods", "site-0", HOME)["metadata"]["uid"] == healthy

@@ -16,7 +16,7 @@ TOYS = Path(__file__).parents[1] / "stores" / "toys"
     ("settings", "code", "words"),
     [({}, 0, "1 scenario passed, 0 failed"), ({"reversed": True}, 1, "confirmed writes are out of order")],
 )
-def test_the_checkers_that_it_chooses_decide(run, tmp_path, settings, code, words):
+def test_the_stores_own_checkers_decide_the_verdict(run, tmp_path, settings, code, words):
     entry = {"statefulset": "etcd", "replicas": 3, "service": "etcd", "recovered_by": "etcd itself", **settings}
     profile = {"promises": ["database"], "cluster": {"namespace": "registries"}, "peers": {"log": entry}}
     (file := tmp_path / "log.yaml").write_text(yaml.safe_dump(profile | {"observer": {"image": "holdfast/observer:1"}}))

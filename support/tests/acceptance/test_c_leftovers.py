@@ -53,7 +53,7 @@ def stored(prefix: str) -> int:
 
 def has_lease(name: str) -> bool:
     leases = accounts.administrator().list("leases", NAMESPACE, labels=f"{LABEL}=true")
-    return f"run-{name}" in (one["metadata"]["name"] for one in leases)
+    return f"run-{name}" in (lease["metadata"]["name"] for lease in leases)
 
 
 def test_the_records_of_a_killed_run_are_named_until_they_are_forgotten(run: Run, tmp_path: Path) -> None:
@@ -61,20 +61,20 @@ def test_the_records_of_a_killed_run_are_named_until_they_are_forgotten(run: Run
     usual = files("holdfast_examples").joinpath("setups/notes/profile.yaml").read_text()
     profile.write_text(f"{usual}observer: {{image: '{OWN_IMAGE}'}}\n")
     notes = {"HOLDFAST_PROFILE": str(profile), "HOLDFAST_PLATFORM": "existing"}
-    own = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN": killed, "HOLDFAST_RUN_DIR": str(tmp_path)}
-    words, env = [BEHAVE, "--tags", "@WB-107"], {**os.environ, **notes, **own}
-    with subprocess.Popen(words, cwd=project_dir(), env=env, start_new_session=True) as process:
+    run_env = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN": killed, "HOLDFAST_RUN_DIR": str(tmp_path)}
+    command, env = [BEHAVE, "--tags", "@WB-107"], {**os.environ, **notes, **run_env}
+    with subprocess.Popen(command, cwd=project_dir(), env=env, start_new_session=True) as process:
         try:
             assert within(WITHIN_S, lambda: has_lease(killed) and stored("hf") > 20)
             assert killed not in run(HOLDFAST, "status", env=notes).text, "it is alive"
         finally:
             os.killpg(process.pid, signal.SIGKILL)
 
-    told = _NOTICE.search(run(HOLDFAST, "status", env=notes).text)
-    assert told
-    assert told[1] == killed
+    notice = _NOTICE.search(run(HOLDFAST, "status", env=notes).text)
+    assert notice
+    assert notice[1] == killed
     assert within(WITHIN_S, lambda: not has_lease(killed)), "the janitor ends the traffic"
-    assert 20 < stored(prefix := told[4]) <= int(told[3])
+    assert 20 < stored(prefix := notice[4]) <= int(notice[3])
 
     ran = run(HOLDFAST, "test", "--tags", "@WB-101", env={**notes, "HOLDFAST_RUN": following})
     assert (ran.code, prefix in ran.text) == (0, True), ran.trouble

@@ -26,7 +26,7 @@ pytestmark = pytest.mark.acceptance
 SOON_S = 90.0  # seconds for pods to start, and for a short load
 
 
-def test_an_entrance_that_is_called_by_its_address_is_told_the_name_in_the_handshake(tmp_path: Path) -> None:
+def test_the_host_header_is_sent_as_the_tls_server_name(tmp_path: Path) -> None:
     program, _ = load_generator.built_for(administrator(), Steps())
     with small_api(make_certificate(tmp_path)) as api:
         target = {"method": "GET", "url": f"{api.url}/", "header": {"Host": ["shop.local:443"]}}
@@ -35,7 +35,7 @@ def test_an_entrance_that_is_called_by_its_address_is_told_the_name_in_the_hands
         assert set(api.called) == {"shop.local"}
 
 
-def test_load_that_one_pod_may_not_make_is_made_by_several_and_read_as_one() -> None:
+def test_load_above_the_limit_per_pod_is_split_and_the_results_are_merged() -> None:
     cluster, source = administrator(), Source(image=OWN_IMAGE, load_per_pod=10)
     Observer(cluster).ensure(source, SOON_S)  # with the suite's namespace
     host = {"Host": load_profile("jewelry-shop").site.host}
@@ -49,4 +49,4 @@ def test_load_that_one_pod_may_not_make_is_made_by_several_and_read_as_one() -> 
         load.remove()
     assert len({pod["spec"]["nodeName"] for pod in pods}) == 3, "each on a machine of its own"
     assert result.judge().kept, result.judge()
-    assert Counter(one.seq for one in result.attempts)[0] == 3, "the requests of each pod are there"
+    assert Counter(attempt.seq for attempt in result.attempts)[0] == 3, "the requests of each pod are there"

@@ -97,12 +97,12 @@ def profile(folder: Path, **allow: str) -> str:
 
 def node_patches(since: datetime) -> list[str]:
     lines = accounts.Audit(accounts.administrator(), "kubernetes-admin")._lines()
-    lines = [one for one in lines if "dryRun" not in one["requestURI"]]
-    recent = (one for one in lines if datetime.fromisoformat(one["requestReceivedTimestamp"]) > since)
-    return [one["requestURI"] for one in recent if one["verb"] == "patch" and "/nodes/" in one["requestURI"]]
+    lines = [event for event in lines if "dryRun" not in event["requestURI"]]
+    recent = (event for event in lines if datetime.fromisoformat(event["requestReceivedTimestamp"]) > since)
+    return [event["requestURI"] for event in recent if event["verb"] == "patch" and "/nodes/" in event["requestURI"]]
 
 
-def test_it_moves_on_a_cordon_and_only_the_consent_allows_one(run: Run, neighbour: str, tmp_path: Path) -> None:
+def test_a_cordon_needs_the_opt_in_and_moves_the_neighbours_primary(run: Run, neighbour: str, tmp_path: Path) -> None:
     before, began = leadership(), datetime.now(UTC)
     without = ["--profile", profile(tmp_path)]
     assert "allow: {cordon: ...}" in run(HOLDFAST, *without, "profile", "check", env=FOREIGN).text
@@ -112,14 +112,14 @@ def test_it_moves_on_a_cordon_and_only_the_consent_allows_one(run: Run, neighbou
 
     consenting = ["--profile", profile(tmp_path, cordon="The neighbour is this test's own.")]
     checked = run(HOLDFAST, *consenting, "profile", "check", env=FOREIGN)
-    assert f"primaries of others on {neighbour}: {THEIRS}/{before[0]}" in checked.text
+    assert f"other teams' primaries on {neighbour}: {THEIRS}/{before[0]}" in checked.text
     ran = run(HOLDFAST, *consenting, "test", "--tags", "@PG-114", env=FOREIGN)
     assert node_patches(began), ran.trouble
     assert within(60, lambda: leadership()[0] != before[0])
 
 
 @pytest.mark.usefixtures("neighbour")
-def test_it_stays_through_a_full_run(run: Run, tmp_path: Path) -> None:
+def test_the_neighbours_primary_stays_through_a_full_run(run: Run, tmp_path: Path) -> None:
     """Our primary moves from node to node meanwhile, so the audit log says that none was cordoned."""
     before, began = leadership(), datetime.now(UTC)
     ran = run(HOLDFAST, "--profile", profile(tmp_path), "test", env=FOREIGN)

@@ -42,20 +42,20 @@ def drill(run, folder, old="", new="", rpo=300, command="test --tags @PG-116"):
 
 def check_in(folder):
     document = json.loads((folder / "reports/latest/results.json").read_text())
-    return next(one for one in document["checks"] if "PG-116" in one["promises"])
+    return next(check for check in document["checks"] if "PG-116" in check["promises"])
 
 
 def test_the_teams_job_restores_the_dump_and_both_figures_are_exported(run, tmp_path):
     ran = drill(run, tmp_path)
     assert ran.code == 0, ran.trouble
-    time, loss = (check_in(tmp_path)["restore"][one] for one in ("time", "loss"))
+    time, loss = (check_in(tmp_path)["restore"][key] for key in ("time", "loss"))
     assert 0 < time["lower_s"] < time["upper_s"] <= time["limit_s"] == 600
     assert 0 < loss["upper_s"] <= loss["limit_s"] == 300
     assert 'figure="loss"' in (tmp_path / "reports/latest/metrics.prom").read_text()
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "verdict", "told"),
+    ("old", "new", "verdict", "expected"),
     [
         (LOAD, "exit 3", "broken", "the Job load has failed (load exited with 3)"),
         (LOAD, "true", "broken", "The restored copy is empty"),
@@ -63,10 +63,10 @@ def test_the_teams_job_restores_the_dump_and_both_figures_are_exported(run, tmp_
     ],
     ids=["fails", "empty", "no-image"],
 )
-def test_a_restore_that_goes_wrong_ends_long_before_its_time(run, tmp_path, old, new, verdict, told):
+def test_a_restore_that_goes_wrong_ends_long_before_its_time(run, tmp_path, old, new, verdict, expected):
     ran = drill(run, tmp_path, old, new, rpo=5)
     assert check_in(tmp_path)["verdict"] == verdict, ran.trouble
-    assert told in " ".join(ran.text.split())
+    assert expected in " ".join(ran.text.split())
     assert ran.seconds < 600
 
 
@@ -74,5 +74,5 @@ def test_profile_check_refuses_a_live_claim(run, tmp_path):
     claim = "persistentVolumeClaim: {claimName: data-postgres-0}"
     ran = drill(run, tmp_path, "emptyDir: {}", claim, rpo=5, command="profile check")
     assert ran.code == 2, ran.trouble
-    for told in ("names the live claim data-postgres-0", "a copy by `manifest`", "[postgres-backup-rare]"):
-        assert told in " ".join(ran.text.split())
+    for expected in ("uses the live PVC data-postgres-0", "a copy by `manifest`", "[postgres-backup-rare]"):
+        assert expected in " ".join(ran.text.split())

@@ -39,18 +39,18 @@ RELEASE = {
 @pytest.fixture(scope="module")
 def cluster():
     """Its quota admits no pod. The Lease keeps the janitor from taking the run for dead."""
-    found = administrator()
-    found.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": LAB}})
-    found.apply(
+    admin = administrator()
+    admin.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": LAB}})
+    admin.apply(
         {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}},
         LAB,
     )
-    lease = RunLease(found, RUN)
+    lease = RunLease(admin, RUN)
     lease.acquire()
-    yield found
-    halt(found, MagicMock(), [one for one in intents.read_all(found) if one.run == RUN])
+    yield admin
+    halt(admin, MagicMock(), [intent for intent in intents.read_all(admin) if intent.run == RUN])
     lease.release()
-    found.delete("namespaces", LAB)
+    admin.delete("namespaces", LAB)
 
 
 class App:
@@ -98,11 +98,11 @@ def faults(cluster):
 def end(request, cluster, faults):
     if request.param == "run":
         return faults.end_all
-    return lambda: halt(cluster, MagicMock(), [one for one in intents.read_all(cluster) if one.run == RUN])
+    return lambda: halt(cluster, MagicMock(), [intent for intent in intents.read_all(cluster) if intent.run == RUN])
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_a_release_leaves_nothing(cluster, faults, end, kind):
+def test_reverting_a_release_restores_values_and_field_owners(cluster, faults, end, kind):
     app = App(cluster, kind)
     faults.inject(app.released())
     end()
@@ -115,7 +115,7 @@ def test_a_release_leaves_nothing(cluster, faults, end, kind):
 @pytest.mark.parametrize(
     "fault", [lambda name: ScaledDown(LAB, "deployments", name, [], 60), lambda name: ReplicasSet(LAB, name, 7)]
 )
-def test_a_size_leaves_nothing(cluster, faults, end, fault):
+def test_reverting_a_replica_count_restores_values_and_field_owners(cluster, faults, end, fault):
     app = App(cluster, replicas=2)
     faults.inject(fault(app.name))
     end()
@@ -124,13 +124,13 @@ def test_a_size_leaves_nothing(cluster, faults, end, fault):
     app.apply()
 
 
-def test_a_deployment_during_the_fault_stays_and_ends_the_verdict(cluster, faults, end):
+def test_a_deployment_during_the_fault_stays_and_makes_the_result_inconclusive(cluster, faults, end):
     app, twin = App(cluster), App(cluster)
     faults.inject(app.released())
-    for one in (app, twin):
-        one.container |= {"image": "web:2", "env": [*ENV[:2], {"name": "D", "value": "d"}], "args": ["serve"]}
-        one.apply("--force-conflicts")
-    with pytest.raises(Refusal, match="Not judged"):
+    for workload in (app, twin):
+        workload.container |= {"image": "web:2", "env": [*ENV[:2], {"name": "D", "value": "d"}], "args": ["serve"]}
+        workload.apply("--force-conflicts")
+    with pytest.raises(Refusal, match="Inconclusive"):
         faults.demand_effect()
     end()
     assert repr(app.state()).replace(app.name, twin.name) == repr(twin.state())
@@ -174,7 +174,7 @@ def test_a_correction_by_gitops_does_not_pass_for_the_autoscalers(cluster, fault
     app = App(cluster, replicas=2)
     faults.inject(ReplicasSet(LAB, app.name, 7))
     app.apply("--force-conflicts")
-    with pytest.raises(Refusal, match="Not judged"):
+    with pytest.raises(Refusal, match="Inconclusive"):
         faults.demand_effect()
     faults.end_all()
     assert app.state() == app.before

@@ -57,11 +57,11 @@ CHOSEN = ("--tags", "@JS-602 or not (@disruptive or @destructive or @JS-102)")
 def test_every_promise_is_kept_and_the_report_says_so(run: Run, selection: Sequence[str]) -> None:
     whole = run(HOLDFAST, "test", "--seed", SEED, *selection)
     results = sorted(max((folders.reports_dir() / "runs").glob("*/results")).glob("*-result.json"))
-    found = [one for one in map(json.loads, map(Path.read_text, results)) if SHOP in one["labels"]]
-    red = [one for one in found if one["status"] not in ("passed", "skipped")]
-    told = [f"{one['name']}: {one.get('statusDetails', {}).get('message')}" for one in red]
-    assert whole.code == 0, "\n\n".join(told) + whole.text[-1000:]  # characters: the summary
-    assert {one["status"] for one in found} == {"passed"}, told
+    shop_results = [result for result in map(json.loads, map(Path.read_text, results)) if SHOP in result["labels"]]
+    red = [result for result in shop_results if result["status"] not in ("passed", "skipped")]
+    messages = [f"{result['name']}: {result.get('statusDetails', {}).get('message')}" for result in red]
+    assert whole.code == 0, "\n\n".join(messages) + whole.text[-1000:]  # characters: the summary
+    assert {result["status"] for result in shop_results} == {"passed"}, messages
     assert re.search(r"\b([1-9]\d*) of \1 checks are green; [1-9]\d* promises are kept", whole.text), whole.text[-1000:]
     assert "--seed" in whole.text, "the order can be repeated"
     assert (folders.reports_dir() / "latest" / "catalogue.html").stat().st_size > 10_000  # bytes: all promises
@@ -91,7 +91,7 @@ def _open_intents(*kinds: str) -> list[str]:
 def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise: str) -> None:
     """SIGKILL while a member is frozen, or its machine without power: within 30 s after its deadline all is back."""
     # A fault is refused while the system recovers from the one before.
-    assert _becomes_whole(run)
+    assert _becomes_healthy(run)
     log = (tmp_path / "run").open("w+")
     words = [BEHAVE, "--tags", f"@{promise}"]
     # Few customers: on a slow host the usual number overloads the shop, and holdfast then refuses the fault.
@@ -111,7 +111,7 @@ def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise
     assert within(30, lambda: not _probing()), f"still making requests: {_probing()}"
 
 
-def _becomes_whole(run: Run) -> bool:
+def _becomes_healthy(run: Run) -> bool:
     """Whether every part is there, and each store has its leader and its copies, in the promised time."""
     return within(120, lambda: run(BEHAVE, "--tags", "@smoke and (@JS-101 or @JS-501 or @JS-601)").code == 0)
 
@@ -125,7 +125,7 @@ def test_what_killed_runs_left_behind_is_removed_by_the_next_run(run: Run) -> No
     assert run(BEHAVE, "--tags", "@JS-205").code == 0
     assert ask_database(run, left) == "0:0"
     # Nobody else waits for it: the former leader may have to be restarted before it copies the new one.
-    assert _becomes_whole(run)
+    assert _becomes_healthy(run)
 
 
 def _probing() -> dict[str, int]:

@@ -38,29 +38,31 @@ def in_workspace(run, folder, ending, *words, **more):
 
 
 @pytest.mark.parametrize(
-    ("ending", "told"),
-    [("exit 3", "failed with exit code 3"), ("exec sleep 900", "hangs"), ("exit 0", "changed nothing")],
+    ("ending", "expected"),
+    [("exit 3", "failed with exit code 3"), ("exec sleep 900", "hung and was killed"), ("exit 0", "changed nothing")],
     ids=["fails", "hangs", "idle"],
 )
-def test_a_command_without_effect_is_unknown_and_shows_no_secret(run, tmp_path, ending, told):
+def test_a_command_without_effect_is_inconclusive_and_shows_no_secret(run, tmp_path, ending, expected):
     ran = in_workspace(run, tmp_path, ending, "test", "--tags", "@PG-115")
     assert ran.code == 1, ran.trouble
-    results = [json.loads(one.read_text()) for one in tmp_path.glob("reports/**/*-result.json")]
-    assert [one["status"] for one in results if one["status"] != "skipped"] == ["broken"]  # Allure's word for unknown
-    assert f"the command `fail_over` (cloud) {told}" in " ".join(ran.text.split())
+    results = [json.loads(file.read_text()) for file in tmp_path.glob("reports/**/*-result.json")]
+    assert [result["status"] for result in results if result["status"] != "skipped"] == [
+        "broken"
+    ]  # Allure's word for unknown
+    assert f"the command `fail_over` (cloud) {expected}" in " ".join(ran.text.split())
     assert "the cloud has heard <argument 1> and $CLOUD_LOGIN" in ran.text
     assert not Path(f"/proc/{(tmp_path / 'pid').read_text().strip()}").exists()
-    written = [one for one in (tmp_path / "reports").rglob("*") if one.is_file()]
-    assert any(b"the cloud has heard" in one.read_bytes() for one in written)
+    written = [file for file in (tmp_path / "reports").rglob("*") if file.is_file()]
+    assert any(b"the cloud has heard" in file.read_bytes() for file in written)
     assert "sesame" not in ran.text
-    assert not [one for one in written if b"sesame-in" in one.read_bytes()]
+    assert not [file for file in written if b"sesame-in" in file.read_bytes()]
 
 
 @pytest.mark.parametrize("command", ["profile check", "test --dry-run"])
 def test_the_owner_is_warned_and_nothing_is_run(run, tmp_path, command):
     ran = in_workspace(run, tmp_path, "exit 0", command)
     assert ran.code == 0, ran.trouble
-    assert "would fail pages.outside.test over with `cloud`. That hits all its users, and cannot be taken" in ran.text
+    assert "a failover of pages.outside.test with `cloud`. That affects all its users, and cannot be undone" in ran.text
     assert "sesame" not in ran.text
     assert not (tmp_path / "pid").exists()
 
@@ -69,7 +71,7 @@ def test_the_owner_is_warned_and_nothing_is_run(run, tmp_path, command):
     ("option", "more", "why"),
     [
         ("", {"allow": {}}, "does not name pages.outside.test under `allow.fail_over`"),
-        ("", {"stop_when": {"health": {"url": "http://django:8000/healthz"}}}, "cannot be taken back"),
+        ("", {"stop_when": {"health": {"url": "http://django:8000/healthz"}}}, "cannot be undone"),
         ("--in-cluster", {}, "with --in-cluster"),
     ],
     ids=["no consent", "stop_when", "in cluster"],

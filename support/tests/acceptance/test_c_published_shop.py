@@ -44,13 +44,13 @@ def passing(run: Run, profile: Path, tags: str) -> tuple[Ran, set[str]]:
     ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": str(profile), folders.RUN_DIR_VARIABLE: str(folder)})
     assert in_the_shop("exec", "deployment/django", "--", "printenv", "SHOP_SWITCH").strip() == "as_published"
     results = read_results(folder / "results")
-    return ran, {promise for one in results if one.status == "passed" for promise in one.promises}
+    return ran, {promise for result in results if result.status == "passed" for promise in result.promises}
 
 
-def test_the_doors_are_shut(run: Run) -> None:
+def test_the_examples_extra_api_and_grants_are_disabled(run: Run) -> None:
     ran, _ = passing(run, SHOP.folder / "profile.yaml", "@JS-205")
     assert ran.code == 1
-    assert "/api/platform/shops/ was answered 404" in ran.text
+    assert "/api/platform/shops/ returned 404" in ran.text
     rights = "has_table_privilege('jewelry_tester', name, 'SELECT')"
     tables = "'{stock_adjustments,jobs,job_lines,receipts,gold_prices,probe.ledger,sales}'::text[]"
     assert ask_database(run, f"SELECT string_agg(name, ',') FROM unnest({tables}) name WHERE {rights}") == "sales"
@@ -58,7 +58,7 @@ def test_the_doors_are_shut(run: Run) -> None:
 
 def test_shops_made_by_a_command_sell_also_while_the_database_fails_over(run: Run) -> None:
     kept = {"JS-202", "JS-204", "JS-206", "JS-301", "JS-352", "JS-354", "JS-507"}
-    ran, passed = passing(run, PUBLISHED, " or ".join(f"@{one}" for one in (*kept, "JS-304")))
+    ran, passed = passing(run, PUBLISHED, " or ".join(f"@{promise}" for promise in (*kept, "JS-304")))
     assert ran.code == 0, ran.trouble
     assert kept <= passed
     assert "JS-304" not in passed
@@ -72,15 +72,17 @@ def test_existing_shops_serve_one_scenario_after_the_other(run: Run, tmp_path: P
         people = dict(zip(("owner", "salesperson"), new_people(slug), strict=True))
         line = json.dumps(description("Kept for tests", slug, *people.values()))
         in_the_shop("exec", "-i", "deployment/django", "--", *command, stdin=f"{line}\n")
-        passwords |= {one.username: one.password for one in people.values()}
-        shops.append({who: {"user": one.username, "secret": f"tests/{one.username}"} for who, one in people.items()})
+        passwords |= {person.username: person.password for person in people.values()}
+        shops.append(
+            {who: {"user": person.username, "secret": f"tests/{person.username}"} for who, person in people.items()}
+        )
     profile["own"]["shops"] = shops
     (file := tmp_path / "existing.yaml").write_text(yaml.safe_dump(profile))
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "tests"}, "stringData": passwords}
     in_the_shop("apply", "-f", "-", stdin=json.dumps(secret))
     kept = {"JS-203", "JS-204", "JS-206", "JS-301", "JS-302", "JS-352", "JS-353", "JS-354", "JS-507"}
     try:
-        ran, passed = passing(run, file, " or ".join(f"@{one}" for one in (*kept, "JS-207")))
+        ran, passed = passing(run, file, " or ".join(f"@{promise}" for promise in (*kept, "JS-207")))
     finally:
         in_the_shop("delete", "secret", "tests")
     assert ran.code == 0, ran.trouble

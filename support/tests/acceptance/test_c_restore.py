@@ -60,7 +60,7 @@ def _archive() -> Files:
     # tar ends with 1 when a file arrives meanwhile.
     packed = subprocess.run([*words, "-c", "reader", "--", *tar], stdout=subprocess.PIPE, check=False).stdout
     with tarfile.open(fileobj=io.BytesIO(packed)) as files:
-        return {one.name: (one.mtime, files.extractfile(one).read()) for one in files if one.isfile()}
+        return {member.name: (member.mtime, files.extractfile(member).read()) for member in files if member.isfile()}
 
 
 @pytest.fixture(scope="module")
@@ -71,9 +71,9 @@ def drilled(run) -> Drilled:
 
     def ask(query: str) -> list[list[str]]:
         psql = ["psql", "-h", "/run/postgresql", "-U", "postgres", "-d", "jewelry_shop", "-Atc", query]
-        told = cluster.exec(SHOP, leader, psql, container="postgres", within=60)
-        assert not told.code, told.stderr
-        return [line.split("|") for line in told.stdout.splitlines()]
+        result = cluster.exec(SHOP, leader, psql, container="postgres", within=60)
+        assert not result.code, result.stderr
+        return [line.split("|") for line in result.stdout.splitlines()]
 
     counted = "SELECT archived_count, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM pg_stat_archiver"
     ((first, timeline),), files, digests = ask(counted), _archive(), ask(DIGESTS)
@@ -121,16 +121,16 @@ def _rows_after_a_plain_restore(files: Files, ledger: str) -> int:
 
 
 def test_the_measured_loss_is_that_of_a_plain_restore_of_the_archive_as_it_was(drilled: Drilled) -> None:
-    told = re.search(
+    match = re.search(
         r"lacks: (?:([\d.]+) s to )?([\d.]+) s, .*?lacks (\d+) of (\d+) test writes", drilled.text, re.DOTALL
     )
-    assert told, drilled.text
-    least, most, lost, confirmed = float(told[1] or told[2]), float(told[2]), int(told[3]), int(told[4])
+    assert match, drilled.text
+    least, most, lost, confirmed = float(match[1] or match[2]), float(match[2]), int(match[3]), int(match[4])
     # The moment lies after the last write that counts, and before the writer has stopped. Seldom a file comes between.
     moments = (drilled.written[confirmed - 1], drilled.written[-1] + BETWEEN_WRITES_S)
     files = drilled.archive[1]
     archives = {tuple(name for name, (at, _) in files.items() if at <= moment) for moment in moments}
-    counts = [_rows_after_a_plain_restore({name: files[name] for name in one}, drilled.ledger) for one in archives]
+    counts = [_rows_after_a_plain_restore({name: files[name] for name in names}, drilled.ledger) for names in archives]
     assert lost in [max(0, confirmed - count) for count in counts]
     assert confirmed - lost > 0
     age = moments[0] - drilled.written[confirmed - lost] if lost else 0.0
@@ -155,6 +155,6 @@ def test_a_drill_changes_no_live_row(drilled: Drilled) -> None:
 def test_nothing_of_the_copy_is_left() -> None:
     cluster = administrator()
     kinds = ("pods", "persistentvolumeclaims", "secrets", "networkpolicies")
-    assert [one["metadata"]["name"] for kind in kinds for one in cluster.list(kind, COPIES)] == []
-    claims = [one["spec"].get("claimRef", {}) for one in cluster.list("persistentvolumes")]
-    assert [one for one in claims if one.get("namespace") == COPIES] == []
+    assert [body["metadata"]["name"] for kind in kinds for body in cluster.list(kind, COPIES)] == []
+    claims = [volume["spec"].get("claimRef", {}) for volume in cluster.list("persistentvolumes")]
+    assert [claim for claim in claims if claim.get("namespace") == COPIES] == []

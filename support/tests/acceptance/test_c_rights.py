@@ -42,7 +42,7 @@ def config(roles: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pat
     accounts.withdraw(roles)
 
 
-def test_what_breaks_nothing_needs_the_first_part_only(run: Run, roles: str, config: Path) -> None:
+def test_scenarios_without_faults_need_only_the_look_permissions(run: Run, roles: str, config: Path) -> None:
     """The roles of `rights look`: with a shop of its own, and a look at what dead runs have left."""
     accounts.grant(run(HOLDFAST, "rights", "look").text)
     try:
@@ -54,26 +54,26 @@ def test_what_breaks_nothing_needs_the_first_part_only(run: Run, roles: str, con
 
 
 @pytest.mark.usefixtures("config")
-def test_a_run_in_the_cluster_gets_along_with_them_and_outlives_its_pod(run: Run) -> None:
+def test_an_in_cluster_run_has_enough_permissions_and_survives_losing_its_pod(run: Run) -> None:
     """Losses of instances with all that is needed to mend them, and strangers."""
-    cluster, own = accounts.administrator(), "holdfast.dev/role=suite"
+    cluster, selector = accounts.administrator(), "holdfast.dev/role=suite"
 
     def results() -> list[Result]:
         folders = (places.reports_dir() / "runs").glob(f"*-{name}/results")
-        return [one for folder in folders for one in read_results(folder)]
+        return [result for folder in folders for result in read_results(folder)]
 
     name, words = new_run(), ["test", "--in-cluster", "--tags", "@JS-1152 or @JS-903"]
     with ThreadPoolExecutor() as pool:
         running = pool.submit(run, HOLDFAST, *words, env={"HOLDFAST_RUN": name})
         within(600, lambda: running.done() or bool(results()))  # seconds: the load generator may have to be built
-        for pod in cluster.list("pods", "holdfast", own):
+        for pod in cluster.list("pods", "holdfast", selector):
             cluster.delete("pods", pod["metadata"]["name"], "holdfast")
         ran = running.result()
     assert ran.code == 0, ran.trouble
-    assert "is lost" in ran.text
+    assert "was lost" in ran.text
     written = scenarios_by_promise()
-    assert [one.status for one in results()] == ["passed"] * len(written["JS-1152"] + written["JS-903"])
-    assert not cluster.list("jobs", "holdfast", own)
+    assert [result.status for result in results()] == ["passed"] * len(written["JS-1152"] + written["JS-903"])
+    assert not cluster.list("jobs", "holdfast", selector)
 
 
 def test_a_right_that_is_missing_stops_the_run_before_it_begins(run: Run, config: Path) -> None:

@@ -52,8 +52,8 @@ def outside(run: Run, tmp_path_factory: pytest.TempPathFactory) -> Outside:
 )
 def test_the_verdicts_are_true(outside: Outside, name: str, kept: list[str], broken: dict[str, str]) -> None:
     ran, verdict = outside(name)
-    assert sorted(one.id for one in verdict.judged if one.state == "kept") == kept, ran.text
-    assert [one.id for one in verdict.judged if one.state in ("broken", "not known")] == list(broken), ran.text
+    assert sorted(judged.id for judged in verdict.judged if judged.state == "kept") == kept, ran.text
+    assert [judged.id for judged in verdict.judged if judged.state in ("broken", "not known")] == list(broken), ran.text
     assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
     assert ran.code == bool(broken)
 
@@ -71,14 +71,14 @@ def test_the_verdicts_on_partitions_and_drains_are_true(
     tags = " or ".join(f"@{promise}" for promise in (*kept, *broken))
     ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(tmp_path)})
     verdict = verdict_of(tmp_path / "results")
-    assert [one.id for one in verdict.judged if one.state == "kept"] == kept, ran.text
-    assert [one.id for one in verdict.judged if one.state == "broken"] == list(broken), ran.text
+    assert [judged.id for judged in verdict.judged if judged.state == "kept"] == kept, ran.text
+    assert [judged.id for judged in verdict.judged if judged.state == "broken"] == list(broken), ran.text
     assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
 
 
 def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: Outside) -> None:
     def states(verdict: RunVerdict) -> dict[str, str]:
-        return {one.id: one.state for one in verdict.judged if one.id != "PG-110"}  # it is no quick one
+        return {judged.id: judged.state for judged in verdict.judged if judged.id != "PG-110"}  # it is no quick one
 
     before, expected = outside("patroni")
     name, profile = new_run(), {"HOLDFAST_PROFILE": "patroni"}
@@ -88,7 +88,7 @@ def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: O
         ran = run(HOLDFAST, "test", "--in-cluster", "--tags", "@smoke", env={**profile, "HOLDFAST_RUN": name})
     finally:
         accounts.withdraw(roles)
-    assert "sending the suite to its pod" in ran.text
+    assert "sending holdfast to the runner pod" in ran.text
     (results,) = (folders.reports_dir() / "runs").glob(f"*-{name}/results")
     inside = verdict_of(results)
     assert states(inside) == states(expected), ran.text
@@ -99,8 +99,8 @@ def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: O
 def test_a_crash_finds_the_writes_that_asynchronous_commits_lose(run: Run) -> None:
     def change(setting: str) -> None:
         psql = ["psql", "--host=/run/postgresql", "--username=postgres", "-c", f"ALTER DATABASE postgres {setting}"]
-        told = run(HOLDFAST, "kubectl", "-n", "databases", "exec", "service/orders-db", "--", *psql)
-        assert told.code == 0, told.trouble
+        result = run(HOLDFAST, "kubectl", "-n", "databases", "exec", "service/orders-db", "--", *psql)
+        assert result.code == 0, result.trouble
 
     assert run(HOLDFAST, "up", "--with", "patroni").code == 0
     change("SET synchronous_commit = off")
@@ -108,7 +108,7 @@ def test_a_crash_finds_the_writes_that_asynchronous_commits_lose(run: Run) -> No
         # Lost is the WAL page that is being filled, and a crash may come when it has no commit yet.
         words = (BEHAVE, "--name", "when the leader crashes and then")
         runs = (run(*words, env={"HOLDFAST_PROFILE": "patroni"}) for _ in range(4))
-        ran = next((one for one in runs if one.code), None)
+        ran = next((attempt for attempt in runs if attempt.code), None)
     finally:
         change("RESET synchronous_commit")
     assert ran, "four crashes have lost nothing"

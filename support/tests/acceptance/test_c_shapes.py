@@ -37,11 +37,11 @@ def setup(run, request):
 @pytest.mark.parametrize("setup", CHECKS, indirect=True)
 def test_it_keeps_its_promises(run, setup):
     checked = run(HOLDFAST, "--profile", setup, "profile", "check")
-    assert (checked.code, "Signed in and asked" in checked.text) == (0, True), checked.trouble
+    assert (checked.code, "Connection tests, from" in checked.text) == (0, True), checked.trouble
     assert "writes-reach-replicas" not in checked.text
     ran = run(HOLDFAST, "--profile", setup, "test", *NOT_KEPT.get(setup, []))
     assert ran.code == 0, ran.trouble
-    assert all(re.search(rf"\b({one}) of \1 checks are green", ran.text) for one in CHECKS[setup].split()), ran.text
+    assert all(re.search(rf"\b({count}) of \1 checks are green", ran.text) for count in CHECKS[setup].split()), ran.text
 
 
 SABOTAGED = {
@@ -85,7 +85,7 @@ def test_an_operators_recovery_needs_a_base_backup_and_leaves_nothing(run, archi
 
     made = ["-n", "orders-restore", "get", "clusters,imagecatalogs,all,pvc,secrets,sa,roles,networkpolicies"]
     ran = drill()
-    assert (ran.code, "until the copy took a write" in ran.text) == (0, True), ran.trouble
+    assert (ran.code, "until the restored database accepted a write" in ran.text) == (0, True), ran.trouble
     moved = '{"spec": {"backup": {"barmanObjectStore": {"serverName": "orders-v2"}}}}'
     assert run(HOLDFAST, "kubectl", "-n", "orders", "patch", "cluster/orders", "--type=merge", "-p", moved).code == 0
     ran = drill()
@@ -110,9 +110,11 @@ def test_a_journey_on_an_application_of_others_is_green_and_leaves_nothing(run, 
 @pytest.mark.parametrize("setup", ["outside"], indirect=True)
 def test_stores_outside_the_cluster_and_their_website_keep_their_promises(run, setup, tmp_path):
     checked = run(HOLDFAST, "--profile", setup, "profile", "check")
-    assert (checked.code, "cannot be taken back" in checked.text) == (0, True), checked.trouble
+    assert (checked.code, "cannot be undone" in checked.text) == (0, True), checked.trouble
     kept = ["PG-112", "PG-115", "PG-117", "RD-107", "RD-112", "RD-113", "WB-106", "WB-111", "WB-112"]
     tags = " or ".join(f"@{promise}" for promise in kept)
     ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": setup, "HOLDFAST_RUN_DIR": str(tmp_path)})
     assert ran.code == 0, ran.trouble
-    assert sorted(one.id for one in verdict_of(tmp_path / "results").judged if one.state == "kept") == kept, ran.text
+    assert (
+        sorted(promise.id for promise in verdict_of(tmp_path / "results").judged if promise.state == "kept") == kept
+    ), ran.text

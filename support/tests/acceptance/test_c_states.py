@@ -40,15 +40,15 @@ WATCHED_S = 40.0  # seconds in which it runs, ends and waits at least once more
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[Cluster]:
     """A till that serves, beside a sidecar that ends every eight seconds."""
-    found = administrator()
-    found.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": LAB}})
+    admin = administrator()
+    admin.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": LAB}})
     template = {
         "metadata": {"labels": {"holdfast.dev/lab": "till"}},
         "spec": pod("", containers=[SERVES, CRASHES])["spec"],
     }
-    found.create("deployments", deployment("till", LAB, template=template), LAB)
-    yield found
-    found.delete("namespaces", LAB)
+    admin.create("deployments", deployment("till", LAB, template=template), LAB)
+    yield admin
+    admin.delete("namespaces", LAB)
 
 
 def service(name: str, target: int | str) -> Json:
@@ -59,14 +59,12 @@ def service(name: str, target: int | str) -> Json:
     return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec}
 
 
-def test_what_is_restarted_again_and_again_is_complete_at_no_look(
-    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_crash_looping_workload_never_counts_as_healthy(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(history, "spans", lambda _: ())  # faults of other tests, just before, would explain it
     parts = Parts(cluster, PROFILE)
 
     def restarts(_: object) -> bool:
-        return any(one.restarts > 1 for one in parts.pods("till"))
+        return any(replica.restarts > 1 for replica in parts.pods("till"))
 
     eventually(restarts, equal_to(True), SOON_S, "The sidecar must have ended twice")
     throughout(
@@ -75,9 +73,11 @@ def test_what_is_restarted_again_and_again_is_complete_at_no_look(
 
 
 @pytest.mark.parametrize(
-    ("target", "told"), [(8000, []), (8001, ["till-8001 leads to port 8001, where no process listens"])]
+    ("target", "expected"), [(8000, []), (8001, ["till-8001 routes to port 8001, where no process listens"])]
 )
-def test_a_service_is_asked_where_it_leads(cluster: Cluster, target: int, told: list[str]) -> None:
+def test_a_service_whose_target_port_has_no_listener_is_reported(
+    cluster: Cluster, target: int, expected: list[str]
+) -> None:
     observer, addresses = Observer(cluster), Addresses(cluster, PROFILE, Parts(cluster, PROFILE))
     observer.ensure(Source(image=OWN_IMAGE), SOON_S)
     cluster.create("services", service(f"till-{target}", target), LAB)
@@ -90,22 +90,22 @@ def test_a_service_is_asked_where_it_leads(cluster: Cluster, target: int, told: 
             else ["leads nowhere yet"]
         )
 
-    eventually(heard, equal_to(told), SOON_S, "Whoever listens must be known")
+    eventually(heard, equal_to(expected), SOON_S, "Whoever listens must be known")
 
 
-def test_a_service_that_names_a_port_which_nobody_has_leads_nowhere(cluster: Cluster) -> None:
+def test_a_service_with_an_unknown_port_name_has_no_endpoints(cluster: Cluster) -> None:
     cluster.create("services", service("till-unnamed", "nothing"), LAB)
     slices = "kubernetes.io/service-name=till-unnamed"
     eventually(lambda _: bool(cluster.list("endpointslices", LAB, slices)), equal_to(True), SOON_S, "It must be known")
     assert Addresses(cluster, PROFILE, Parts(cluster, PROFILE)).arrivals("till-unnamed") == []
 
 
-def test_the_strangers_of_a_killed_run_go_with_halt_wherever_they_are(cluster: Cluster, run: Run) -> None:
+def test_halt_removes_the_probe_pods_of_a_killed_run(cluster: Cluster, run: Run) -> None:
     never_removed = ProbePods(cluster, "killed", lambda _name, _removal: None, Source(image=OWN_IMAGE))
-    one = never_removed.add_free("a stranger", LAB, "inside")
+    probe_pod = never_removed.add_free("a stranger", LAB, "inside")
 
     def left(_: object) -> list[str]:
-        named = f"metadata.name={one.name}"
+        named = f"metadata.name={probe_pod.name}"
         return [kind for kind in ("pods", "networkpolicies") if cluster.list(kind, LAB, fields=named)]
 
     assert remove_left(cluster) == [], "their run may still be at work"

@@ -79,11 +79,13 @@ class Watched:
         Returns the moment at which the metric rose.
         """
         self.metrics.set("errors", 0.01)
-        own = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN_DIR": str(folder), **FOREIGN}
+        variables = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN_DIR": str(folder), **FOREIGN}
         words = [HOLDFAST, "test", "--profile", str(self.profile), "--name", scenario]
         with (
             (log := folder / "console").open("w") as console,
-            subprocess.Popen(words, cwd=project_dir(), env=os.environ | own, stdout=console, stderr=console) as ran,
+            subprocess.Popen(
+                words, cwd=project_dir(), env=os.environ | variables, stdout=console, stderr=console
+            ) as ran,
         ):
             try:
                 _until(lambda: ran.poll() is not None or active())
@@ -101,10 +103,10 @@ class Watched:
         assert took <= WITHIN_S
         assert ran.returncode == ExitCode.STOPPED
         verdict = verdict_of(folder / "results")
-        assert [one.status for one in verdict.checks] == ["broken"]
+        assert [check.status for check in verdict.checks] == ["broken"]
         assert not verdict.count("kept", "kept in part", "broken")
-        for told in (log.read_text(), (folder / "summary.md").read_text()):
-            assert 'because "errors" was 0.31, above its limit of 0.05. Every fault was ended within' in told
+        for text in (log.read_text(), (folder / "summary.md").read_text()):
+            assert 'because "errors" was 0.31, above its limit of 0.05. Every fault was ended within' in text
         assert intents.read_all(accounts.administrator()) == []
         return risen
 
@@ -130,15 +132,15 @@ def _until(true: Callable[[], bool]) -> None:
     eventually(lambda _: true(), equal_to(True), LONG_S, "It must happen", pause=steadily(0.1))
 
 
-def test_profile_check_reads_them_from_inside(run: Run, watched: Watched) -> None:
+def test_profile_check_reads_the_stop_conditions_from_inside_the_cluster(run: Run, watched: Watched) -> None:
     watched.metrics.set("errors", 0.01)
     ran = run(HOLDFAST, "profile", "check", str(watched.profile), env=FOREIGN)
     assert ran.code == ExitCode.OK, ran.text
     assert '"errors" is 0.01' in ran.text
-    assert '"monitoring" answered with status 200' in ran.text
+    assert '"monitoring" responded with status 200' in ran.text
 
 
-def test_a_frozen_database_goes_on(watched: Watched, tmp_path: Path) -> None:
+def test_a_stop_resumes_a_frozen_database(watched: Watched, tmp_path: Path) -> None:
     def frozen() -> bool:
         """The host sees the processes of its nodes."""
         for file in Path("/proc").glob("[0-9]*/stat"):
@@ -154,27 +156,29 @@ def test_a_drain_that_a_budget_holds_up_asks_for_no_further_eviction(watched: Wa
     cluster, started = accounts.administrator(), datetime.now(UTC)
 
     def cordoned() -> bool:
-        return any(one["spec"].get("unschedulable") for one in cluster.list("nodes"))
+        return any(node["spec"].get("unschedulable") for node in cluster.list("nodes"))
 
-    before = {one["metadata"]["uid"] for one in cluster.list("pods", HOME)}
+    before = {pod["metadata"]["uid"] for pod in cluster.list("pods", HOME)}
     accounts.grant(BUDGET)
     try:
         risen = watched.stop(tmp_path, "machine of the leading database is emptied", cordoned)
     finally:
         accounts.withdraw(BUDGET)
     lines = accounts.Audit(cluster, "kubernetes-admin")._lines()
-    lines = [one for one in lines if "dryRun" not in one["requestURI"]]
-    mine = [one for one in lines if datetime.fromisoformat(one["requestReceivedTimestamp"]) > started]
+    lines = [event for event in lines if "dryRun" not in event["requestURI"]]
+    mine = [event for event in lines if datetime.fromisoformat(event["requestReceivedTimestamp"]) > started]
 
     def moments(part: str, verb: str) -> list[float]:
-        found = (one["requestReceivedTimestamp"] for one in mine if part in one["requestURI"] and one["verb"] == verb)
-        return [(datetime.fromisoformat(one) - risen).total_seconds() for one in found]
+        found = (
+            event["requestReceivedTimestamp"] for event in mine if part in event["requestURI"] and event["verb"] == verb
+        )
+        return [(datetime.fromisoformat(timestamp) - risen).total_seconds() for timestamp in found]
 
     evictions, (_, uncordoned) = moments("/eviction", "create"), moments("/nodes/", "patch")
     print(f"Seconds after the metric rose: evictions {evictions}, uncordoned {uncordoned}")  # noqa: T201
     assert len(evictions) > 1
     assert max(evictions) < uncordoned <= WITHIN_S
-    assert {one["metadata"]["uid"] for one in cluster.list("pods", HOME)} == before
+    assert {pod["metadata"]["uid"] for pod in cluster.list("pods", HOME)} == before
 
 
 def test_a_partition_heals(watched: Watched, tmp_path: Path) -> None:
@@ -186,7 +190,7 @@ def test_a_partition_heals(watched: Watched, tmp_path: Path) -> None:
     def cut_off() -> bool:
         """As seen from another node. Before its fault, the run may replace the observers."""
         if not agents and intents.read_all(cluster):
-            agents.extend(one for one in Observer(cluster).agents() if one.node != leader["spec"]["nodeName"])
+            agents.extend(agent for agent in Observer(cluster).agents() if agent.node != leader["spec"]["nodeName"])
         return bool(agents and agents[0].call("POST", "ask", question, 10)["error"])
 
     watched.stop(tmp_path, "the leading database is cut off from the others", cut_off)

@@ -29,10 +29,12 @@ def setup(run, request):
 @pytest.mark.parametrize("setup", KEPT, indirect=True)
 def test_it_keeps_its_promises(run, setup, tmp_path):
     checked = run(HOLDFAST, "--profile", setup, "profile", "check")
-    assert (checked.code, "Signed in and asked" in checked.text) == (0, True), checked.trouble
+    assert (checked.code, "Connection tests, from" in checked.text) == (0, True), checked.trouble
     ran = run(BEHAVE, env={"HOLDFAST_PROFILE": setup, "HOLDFAST_RUN_DIR": str(tmp_path)})
     assert ran.code == 0, ran.trouble
-    assert {one.id for one in verdict_of(tmp_path / "results").judged if one.state == "kept"} >= KEPT[setup], ran.text
+    assert {promise.id for promise in verdict_of(tmp_path / "results").judged if promise.state == "kept"} >= KEPT[
+        setup
+    ], ran.text
 
 
 @pytest.mark.parametrize(

@@ -60,14 +60,14 @@ class Team:
 
     def profile(self, image: str = "") -> str:
         """The path of its file."""
-        told = {
+        profile = {
             "promises": ["web"],
             "web": {"site": {"url": "http://app:8000", "workloads": ["app"]}},
             "cluster": {"namespace": self.name},
             "workloads": {"app": {"deployment": "app", "replicas": 2}},
             "observer": {"image": image or self.image},
         }
-        (file := self._folder / f"{self.name}.yaml").write_text(yaml.safe_dump(told))
+        (file := self._folder / f"{self.name}.yaml").write_text(yaml.safe_dump(profile))
         return str(file)
 
     def holdfast(self, *words: str, image: str = "", kubeconfig: Path | None = None) -> Ran:
@@ -90,7 +90,7 @@ def cluster() -> Cluster:
 @pytest.fixture(scope="module")
 def teams(cluster: Cluster, run: Run, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Team]]:
     """The second calls the observer's image by its full name, which the nodes know, and so has another."""
-    names = {name for node in cluster.list("nodes") for one in node["status"]["images"] for name in one["names"]}
+    names = {name for node in cluster.list("nodes") for image in node["status"]["images"] for name in image["names"]}
     (full,) = (name for name in names if name.endswith(f"/{OWN_IMAGE}"))
     container = {"name": "app", "image": OWN_IMAGE, "command": ["python3", "-m", "http.server"]}
     pod = {
@@ -127,13 +127,15 @@ def pods_of(cluster: Cluster, image: str, role: str = "observer") -> dict[str, d
 def everything(cluster: Cluster) -> list[str]:
     """Every object of any kind that has the project's name in its name, namespace or labels."""
     kinds = [*cluster.namespaced_kinds(), "namespaces", *RBAC_KINDS[2:]]
-    found = [(kind, one["metadata"]) for kind in kinds if not kind.endswith("/events") for one in cluster.list(kind)]
+    objects = [
+        (kind, item["metadata"]) for kind in kinds if not kind.endswith("/events") for item in cluster.list(kind)
+    ]
     return [
-        f"{kind} {one.get('namespace', '')}/{one['name']}"
-        for kind, one in found
-        if NAMESPACE in (one["name"], one.get("namespace"))
-        or one["name"].startswith(("holdfast-janitor", "holdfast-suite", "holdfast-uncordon", "holdfast-strangers"))
-        or {"holdfast.dev/role", "holdfast.dev/run", INSTANCE} & {*one.get("labels", {})}
+        f"{kind} {item.get('namespace', '')}/{item['name']}"
+        for kind, item in objects
+        if NAMESPACE in (item["name"], item.get("namespace"))
+        or item["name"].startswith(("holdfast-janitor", "holdfast-suite", "holdfast-uncordon", "holdfast-strangers"))
+        or {"holdfast.dev/role", "holdfast.dev/run", INSTANCE} & {*item.get("labels", {})}
     ]
 
 
@@ -164,12 +166,12 @@ def test_another_image_and_a_failed_installation_leave_a_working_observer(cluste
     assert first.ask_dns("localhost")
 
 
-def test_an_account_that_may_not_read_secrets_gets_a_closed_observer(
+def test_the_observer_requires_a_token_even_if_the_account_may_not_read_secrets(
     cluster: Cluster, teams: list[Team], tmp_path: Path
 ) -> None:
     """It has in the namespace holdfast what `holdfast rights look` of release 16cc32e4 has granted there."""
     bodies = list(yaml.safe_load_all(teams[0].holdfast("rights", "look").text.partition("---\n")[2]))
-    for role in (one for one in bodies if one["kind"] == "Role" and one["metadata"]["namespace"] == NAMESPACE):
+    for role in (body for body in bodies if body["kind"] == "Role" and body["metadata"]["namespace"] == NAMESPACE):
         role["rules"] = [
             {"apiGroups": ["", "apps"], "resources": ["configmaps", "daemonsets"], "verbs": ["get", "create", "patch"]},
             {"apiGroups": ["", "coordination.k8s.io"], "resources": ["pods", "leases", "events"], "verbs": ["list"]},
@@ -198,9 +200,14 @@ def test_an_evicted_janitor_does_not_return_to_a_cordoned_node(cluster: Cluster,
     try:
         cluster.evict(pod["metadata"]["name"], NAMESPACE)
         assert within(
-            SOON_S, lambda: any(is_ready(one) for key, one in pods_of(cluster, image, "janitor").items() if key != uid)
+            SOON_S,
+            lambda: any(
+                is_ready(replacement) for key, replacement in pods_of(cluster, image, "janitor").items() if key != uid
+            ),
         )
-        assert node not in {one["spec"]["nodeName"] for one in pods_of(cluster, image, "janitor").values()}
+        assert node not in {
+            replacement["spec"]["nodeName"] for replacement in pods_of(cluster, image, "janitor").values()
+        }
     finally:
         cluster.patch("nodes", node, {"spec": {"unschedulable": None}})
 
@@ -208,21 +215,21 @@ def test_an_evicted_janitor_does_not_return_to_a_cordoned_node(cluster: Cluster,
 def test_uninstall_reverts_its_own_fault_and_leaves_what_anothers_run_needs(
     cluster: Cluster, teams: list[Team]
 ) -> None:
-    one, two = teams
-    one.observer(cluster)
+    first, second = teams
+    first.observer(cluster)
     template = cluster.get("deployments", "app", ONE)["spec"]["template"]
-    subprocess.run([sys.executable, "-c", KILLED, one.profile()], check=True, timeout=2 * SOON_S)
+    subprocess.run([sys.executable, "-c", KILLED, first.profile()], check=True, timeout=2 * SOON_S)
     assert cluster.get("deployments", "app", ONE)["spec"]["template"] != template
     presence.begin(cluster, "other", [TWO])
     try:
-        theirs, janitors = two.observer(cluster), pods_of(cluster, OWN_IMAGE, "janitor").keys()
-        assert "would revert" in one.holdfast("uninstall", "--dry-run").text
-        ran = one.holdfast("uninstall")
+        theirs, janitors = second.observer(cluster), pods_of(cluster, OWN_IMAGE, "janitor").keys()
+        assert "would revert" in first.holdfast("uninstall", "--dry-run").text
+        ran = first.holdfast("uninstall")
         assert theirs.ask_dns("localhost")
     finally:
         presence.end()
     assert ran.code == ExitCode.OK
-    assert "because the run other is at work" in ran.text
+    assert "because the run other is active" in ran.text
     assert (cluster.get("deployments", "app", ONE)["spec"]["template"], intents.read_all(cluster)) == (template, [])
     assert cluster.list("roles", ONE) == cluster.list("leases", NAMESPACE) == []
     assert pods_of(cluster, OWN_IMAGE, "janitor").keys() == janitors
@@ -232,21 +239,22 @@ def test_uninstall_reverts_its_own_fault_and_leaves_what_anothers_run_needs(
 def test_the_last_uninstall_leaves_no_object_of_ours(
     cluster: Cluster, teams: list[Team], run: Run, tmp_path: Path
 ) -> None:
-    one, two = teams
-    accounts.grant(two.holdfast("rights").text.partition("---\n")[2])
-    janitor.ensure(cluster, Source(image=two.image), TWO, SOON_S, machines=True)
-    staying = two.observer(cluster)
+    first, second = teams
+    accounts.grant(second.holdfast("rights").text.partition("---\n")[2])
+    janitor.ensure(cluster, Source(image=second.image), TWO, SOON_S, machines=True)
+    staying = second.observer(cluster)
     found = Teams.beside(cluster, [TWO])  # the systems of the tests before this one, too
-    others = [Team(name, OWN_IMAGE, tmp_path, run).profile() for name in {one.name, *found.current, *found.earlier}]
+    others = [Team(name, OWN_IMAGE, tmp_path, run).profile() for name in {first.name, *found.current, *found.earlier}]
     ran = run(HOLDFAST, "--profile", ",".join(others), "uninstall")
     assert (ran.code, f"because it is used for the namespace {TWO}" in ran.text) == (ExitCode.OK, True)
     assert staying.ask_dns("localhost")
 
     cluster.create("secrets", {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "pull"}}, NAMESPACE)
-    assert "because it holds what is not holdfast's: secrets/pull\n" in two.holdfast("uninstall").text
+    output = second.holdfast("uninstall").text
+    assert "because it contains objects that holdfast did not create: secrets/pull\n" in output
     left = {name.rpartition("/")[2] for name in everything(cluster)}
     assert left == {NAMESPACE, "pull", "default", "kube-root-ca.crt"}
     cluster.delete("secrets", "pull", NAMESPACE)
-    assert (two.holdfast("uninstall").code, everything(cluster)) == (ExitCode.OK, [])
-    again = two.holdfast("uninstall")
+    assert (second.holdfast("uninstall").code, everything(cluster)) == (ExitCode.OK, [])
+    again = second.holdfast("uninstall")
     assert (again.code, again.text.splitlines()[-1]) == (ExitCode.OK, "There was nothing to remove.")

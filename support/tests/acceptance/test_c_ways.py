@@ -79,7 +79,7 @@ def late_service(run: Run, folder: Path) -> Iterator[None]:
 
 @pytest.mark.changes("caches/*")
 @pytest.mark.usefixtures("delivered")
-def test_the_slower_way_decides_and_each_is_named(run: Run, tmp_path: Path) -> None:
+def test_the_slower_endpoint_decides_and_each_is_named(run: Run, tmp_path: Path) -> None:
     old, both = tmp_path / "old.yaml", tmp_path / "both.yaml"
     old.write_text(PROFILE)
     both.write_text(f"{PROFILE}    writes_to: [Sentinels, front]\n")
@@ -89,6 +89,10 @@ def test_the_slower_way_decides_and_each_is_named(run: Run, tmp_path: Path) -> N
         killed = ("test", "--name", "nothing is lost when its leader is killed")
         ran = run(HOLDFAST, "--profile", str(both), *killed, env={"HOLDFAST_RUN_DIR": str(tmp_path / "run")})
     assert ran.code == ExitCode.PROMISE_BROKEN, ran.trouble
-    assert "again in time: through the Service front: away for" in ran.text
-    seen = {one.outage.who: one.outage for one in read_failures(tmp_path / "run/results") if one.outage.promised}
-    assert seen["through the Service front"].least > seen["asking the Sentinels"].most + LAG_S / 2
+    assert "again in time: through the Service front: down for" in ran.text
+    outages = {
+        failure.outage.who: failure.outage
+        for failure in read_failures(tmp_path / "run/results")
+        if failure.outage.promised
+    }
+    assert outages["through the Service front"].least > outages["asking the Sentinels"].most + LAG_S / 2

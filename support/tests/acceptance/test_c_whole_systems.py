@@ -55,7 +55,7 @@ def test_a_system_sleeps_without_losing_anything(platform: ClusterProvider) -> N
     assert _in_the_cellar(platform, "cat /data/barrel") == "wine"
 
 
-def test_a_delivery_wakes(platform: ClusterProvider) -> None:
+def test_deploying_wakes_a_sleeping_system(platform: ClusterProvider) -> None:
     delivery.put_to_sleep([ROOMS], platform, Steps())
     delivery.deliver(ROOMS, platform, Steps())
     assert _sizes(platform) == {"hall": 2, "cellar": 1}
@@ -107,8 +107,8 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     smoke = run(HOLDFAST, "test", "--tags", "@smoke", "--jobs", "1")
     assert smoke.code == 0, smoke.trouble
     for name in systems.known():
-        told = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
-        assert re.search(told, smoke.text, re.MULTILINE), smoke.text
+        pattern = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
+        assert re.search(pattern, smoke.text, re.MULTILINE), smoke.text
 
 
 @pytest.mark.optional

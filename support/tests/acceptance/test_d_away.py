@@ -79,7 +79,7 @@ def test_without_a_conda_client_the_cluster_is_compiled_and_the_systems_hold_und
     run: Run, tmp_path: Path
 ) -> None:
     for folder in map(Path, reversed(os.get_exec_path())):
-        for program in (one for one in folder.glob("*") if one.name not in conda.CLIENTS):
+        for program in (file for file in folder.glob("*") if file.name not in conda.CLIENTS):
             (tmp_path / program.name).unlink(missing_ok=True)
             (tmp_path / program.name).symlink_to(program)
     # Prebuilt programs in the cache would be taken without a client, too.

@@ -68,22 +68,22 @@ def processes(cluster):
 
 
 def left(cluster):
-    """What of a fault is in effect, or runs."""
-    found, networks = set(), set()
+    """Return the names of the fault effects that are still present, such as "frozen" or "cordon"."""
+    effects, networks = set(), set()
     for folder in processes(cluster):
         with contextlib.suppress(OSError):
             if "\nState:\tt" in (folder / "status").read_text():
-                found.add("frozen")
+                effects.add("frozen")
             if (data := folder / "root/var/lib/postgresql/data").exists() and os.statvfs(data).f_bavail < 100:
-                found.add("full")
+                effects.add("full")
             if (network := (folder / "ns/net").readlink()) not in networks:
                 networks.add(network)
                 words = ["nsenter", f"--net={folder}/ns/net", "nft", "list", "ruleset"]
                 rules = subprocess.run(words, capture_output=True, text=True, check=False).stdout
-                found |= {name for name, sign in (("rule", "drop"), ("loss", "numgen")) if sign in rules}
-    found |= {"cordon" for node in cluster.list("nodes") if node["spec"].get("unschedulable")}
-    ours = (one for kind in ("pods", "jobs") for one in cluster.list(kind, "holdfast", "holdfast.dev/role=fault"))
-    return found | {"pod" for _ in ours}
+                effects |= {name for name, sign in (("rule", "drop"), ("loss", "numgen")) if sign in rules}
+    effects |= {"cordon" for node in cluster.list("nodes") if node["spec"].get("unschedulable")}
+    ours = (body for kind in ("pods", "jobs") for body in cluster.list(kind, "holdfast", "holdfast.dev/role=fault"))
+    return effects | {"pod" for _ in ours}
 
 
 def kill_during(team, steps, effects, meanwhile=lambda: None):
@@ -120,8 +120,8 @@ def test_the_janitor_ends_the_fault_of_a_killed_run(team, steps, effect):
 def test_the_node_agent_ends_its_faults_without_run_and_janitor(team):
     def janitors(number):
         cluster = accounts.administrator()
-        for one in cluster.list("deployments", "holdfast"):
-            cluster.patch("deployments", one["metadata"]["name"], {"spec": {"replicas": number}}, "holdfast")
+        for deployment in cluster.list("deployments", "holdfast"):
+            cluster.patch("deployments", deployment["metadata"]["name"], {"spec": {"replicas": number}}, "holdfast")
 
     try:
         kill_during(team, BY_THE_AGENT, {"rule", "loss", "full", "frozen", "pod"}, lambda: janitors(0))

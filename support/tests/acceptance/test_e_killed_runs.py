@@ -55,19 +55,19 @@ def left() -> list[str]:
     """What of a fault is left: its record, stopped processes, a machine that is away, another template, a cut."""
     platform = EmbeddedProvider()
     faults = platform.node_faults
-    found = [
-        f"record {one['metadata']['name']}"
-        for one in listed("-n", "holdfast", "get", "configmaps", "-l", "holdfast.dev/intent")
+    leftovers = [
+        f"record {record['metadata']['name']}"
+        for record in listed("-n", "holdfast", "get", "configmaps", "-l", "holdfast.dev/intent")
     ]
-    found += [f"machine: {state}"] if (state := _machine(faults)) else []
+    leftovers += [f"machine: {state}"] if (state := _machine(faults)) else []
     template = kubectl.run(
         platform, ["-n", "jewelry-shop", "get", "deployment", "nginx", "-o", "jsonpath={.spec.template}"]
     )
-    found += ["the release"] if "holdfast.dev/tried" in template else []
+    leftovers += ["the release"] if "holdfast.dev/tried" in template else []
     # None of the shop's own policies says who is not let in.
-    found += ["a cut"] if "NotIn" in json.dumps(listed("-n", "jewelry-shop", "get", "networkpolicies")) else []
-    found += ["no space"] if there(STORE, f"ls -A {VOLUME} | grep holdfast || true") else []
-    return found + (["stopped processes"] if stopped() else [])
+    leftovers += ["a cut"] if "NotIn" in json.dumps(listed("-n", "jewelry-shop", "get", "networkpolicies")) else []
+    leftovers += ["no space"] if there(STORE, f"ls -A {VOLUME} | grep holdfast || true") else []
+    return leftovers + (["stopped processes"] if stopped() else [])
 
 
 def _machine(faults: NodeFaults) -> str:

@@ -57,16 +57,16 @@ class Trial:
         assert ran.code in exit_codes, f"{command}\n{ran.trouble}"
         return ran.text
 
-    def kubectl(self, *words):
-        return kubectl.run(EmbeddedProvider(), ["-n", self.namespace, *words], within=SETTLE_S)
+    def kubectl(self, *arguments):
+        return kubectl.run(EmbeddedProvider(), ["-n", self.namespace, *arguments], within=SETTLE_S)
 
     def patch(self, target, spec):
         self.kubectl("patch", target, "-p", json.dumps({"spec": spec}))
 
-    def helm(self, *words):
+    def helm(self, *arguments):
         helm = conda.Environment("helm", ["kubernetes-helm>=4,<5"], cache_dir())
         helm.install(Steps())
-        self.shell(shlex.join([str(helm.bin / "helm"), "--namespace", self.namespace, *words]))
+        self.shell(shlex.join([str(helm.bin / "helm"), "--namespace", self.namespace, *arguments]))
 
     def pods(self, workload):
         pods = self.cluster.list("pods", self.namespace)
@@ -84,11 +84,11 @@ class Trial:
 
     def findings(self, *codes):
         """Return the findings with these codes that the manifests show."""
-        around = namespaces.read(self.cluster, self.namespace)
-        found = []
-        for findings in declared_in(around, load_profile(self._profile_file())).values():
-            found += [finding for finding in findings if finding.rule.code in codes]
-        return found
+        snapshot = namespaces.read(self.cluster, self.namespace)
+        matching = []
+        for findings in declared_in(snapshot, load_profile(self._profile_file())).values():
+            matching += [finding for finding in findings if finding.rule.code in codes]
+        return matching
 
     def advice(self, *codes):
         """Return the printed steps for these findings, all of which the manifests must show."""
@@ -98,8 +98,8 @@ class Trial:
 
     def advice_for(self, entry, finding):
         """Return the printed steps for a finding that only a run would make."""
-        around = namespaces.read(self.cluster, self.namespace)
-        entries = entries_in(around, load_profile(self._profile_file()), described(around, workloads(around)))
+        snapshot = namespaces.read(self.cluster, self.namespace)
+        entries = entries_in(snapshot, load_profile(self._profile_file()), described(snapshot, workloads(snapshot)))
         return changes_of(mended(entries[entry], [finding]))
 
     def paste(self, steps):
@@ -118,7 +118,7 @@ class Trial:
         for _ in range(_ATTEMPTS):
             ran = self.run(BEHAVE, *selection, env={"HOLDFAST_PROFILE": self._profile_file()})
             assert re.search(r"scenarios? passed, 0 failed", ran.text), ran.trouble
-            selection = set(re.findall(r"NOT JUDGED after .*: (\S+\.feature:\d+)", ran.text))
+            selection = set(re.findall(r"INCONCLUSIVE after .*: (\S+\.feature:\d+)", ran.text))
             if not selection:
                 break
         assert ran.code == 0, ran.trouble

@@ -43,29 +43,29 @@ def _home(pod: str) -> str:
     return "pod-" + pod.replace("/", "-")
 
 
-def _in(place: str, *words: str) -> list[str]:
-    return ["ip", "netns", "exec", place, *words]
+def _in(place: str, *arguments: str) -> list[str]:
+    return ["ip", "netns", "exec", place, *arguments]
 
 
 def build() -> None:
-    """Two machines on a switch, their pods on links called veth, a Service in the place of kube-proxy's."""
+    """Create two nodes on a bridge, their pods on veth links, and NAT rules that stand in for kube-proxy."""
     # A machine on which nobody has named a namespace yet does not have the folder.
     run("mkdir -p /run/netns", "mount -t tmpfs none /run/netns")
     run("ip link set lo up", "ip link add sw0 type bridge", "ip link set sw0 up")
-    for one in _MACHINES:
+    for node in _MACHINES:
         run(
-            f"ip netns add m{one}",
-            f"ip link add h{one} master sw0 type veth peer name eth0 netns m{one}",
-            f"ip link set h{one} up",
-            f"ip -n m{one} link set lo up",
-            f"ip -n m{one} address add 198.18.0.1{one}/24 dev eth0",
-            f"ip -n m{one} link set eth0 up",
-            f"ip -n m{one} route add 198.19.0.0/16 dev eth0 metric 4096",
-            f"ip netns exec m{one} sysctl -qw net.ipv4.ip_forward=1",
-            *(f"ip -n m{one} route add 198.19.{n}.0/24 via 198.18.0.1{n}" for n in _MACHINES if n != one),
+            f"ip netns add m{node}",
+            f"ip link add h{node} master sw0 type veth peer name eth0 netns m{node}",
+            f"ip link set h{node} up",
+            f"ip -n m{node} link set lo up",
+            f"ip -n m{node} address add 198.18.0.1{node}/24 dev eth0",
+            f"ip -n m{node} link set eth0 up",
+            f"ip -n m{node} route add 198.19.0.0/16 dev eth0 metric 4096",
+            f"ip netns exec m{node} sysctl -qw net.ipv4.ip_forward=1",
+            *(f"ip -n m{node} route add 198.19.{n}.0/24 via 198.18.0.1{n}" for n in _MACHINES if n != node),
         )
-        _serve(f"m{one}", "python3", "-m", "http.server", str(_KUBELET))
-        _translate(f"m{one}")
+        _serve(f"m{node}", "python3", "-m", "http.server", str(_KUBELET))
+        _translate(f"m{node}")
     for name, machine in PODS.items():
         _plug(name, machine)
 
@@ -105,23 +105,23 @@ def load(machine: str, text: str) -> None:
     subprocess.run(_in(machine, "nft", "-f", "-"), input=text, text=True, check=True)
 
 
-def _serve(place: str, *words: str) -> None:
-    subprocess.Popen(_in(place, *words), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+def _serve(place: str, *arguments: str) -> None:
+    subprocess.Popen(_in(place, *arguments), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
 def impose(situation: Situation) -> None:
-    """Puts the fences of a situation on every machine, as the agent would."""
+    """Load a situation's NetworkPolicies on every node, as the agent would."""
     cluster = ClusterState(namespaces={A: {"team": "a"}, B: {"team": "b"}})
     for name, machine in PODS.items():
-        own = name.partition("/")[2]
-        labels = {"app": situation.labels.get(name, own), "role": own}
-        home = A if name.startswith("a/") else B
+        pod_name = name.partition("/")[2]
+        labels = {"app": situation.labels.get(name, pod_name), "role": pod_name}
+        location = A if name.startswith("a/") else B
         ports = (Port("http", "TCP", 8080),)
-        cluster.pods[name] = NetworkedPod(home, own, name, f"m{machine}", _ADDRESSES[name], labels, ports)
+        cluster.pods[name] = NetworkedPod(location, pod_name, name, f"m{machine}", _ADDRESSES[name], labels, ports)
     for policy in with_addresses(situation.policies, _ADDRESSES.__getitem__):
         cluster.policies[A, policy["metadata"]["name"]] = policy
     for machine in _MACHINES:
-        here = {_ADDRESSES[name]: name for name, home in PODS.items() if home == machine}
+        here = {_ADDRESSES[name]: name for name, location in PODS.items() if location == machine}
         Nft(_in(f"m{machine}", "nft")).put(render(cluster, f"m{machine}", here))
 
 
@@ -133,8 +133,8 @@ def _target(caller: str, text: str) -> str:
     return f"udp:{host}:{port.removeprefix('udp')}" if port.startswith("udp") else f"tcp:{host}:{port}"
 
 
-def _ask(caller: str, *words: str) -> Any:
-    command = _in(_home(caller), "env", f"POD={caller}", sys.executable, "-B", _PROGRAM, *words)
+def _ask(caller: str, *arguments: str) -> Any:
+    command = _in(_home(caller), "env", f"POD={caller}", sys.executable, "-B", _PROGRAM, *arguments)
     return json.loads(subprocess.run(command, capture_output=True, text=True, check=True).stdout)
 
 
@@ -145,10 +145,10 @@ def try_cells(cells: list[str]) -> dict[str, bool]:
         caller, _, text = cell.partition(" > ")
         callers.setdefault(caller, {})[_target(caller, text)] = cell
     with ThreadPoolExecutor(len(callers)) as pool:
-        told = list(pool.map(lambda caller: _ask(caller, "try", "0.7", *callers[caller]), callers))
+        responses = list(pool.map(lambda caller: _ask(caller, "try", "0.7", *callers[caller]), callers))
     return {
         callers[caller][target]: answer
-        for caller, answers in zip(callers, told, strict=True)
+        for caller, answers in zip(callers, responses, strict=True)
         for target, answer in answers.items()
     }
 
@@ -165,7 +165,7 @@ def follow_while_replacing(first: Situation, second: Situation, denied: str, adm
         while time.monotonic() < end:
             impose(second if replaced % 2 else first)
             replaced += 1
-        closed, opened = ([answered for _, answered in one.result()] for one in followed)
+        closed, opened = ([answered for _, answered in future.result()] for future in followed)
     return {
         "replaced": replaced, "denied": len(closed), "let in": sum(closed),
         "admitted": len(opened), "kept out": opened.count(False),
@@ -183,8 +183,8 @@ def _socket_of(pod: str) -> socket.socket:
 
 
 def connect_twice(*situations: Situation) -> list[bool]:
-    """Whether a stranger gets in, in each situation from the same port; both ends give up without a word."""
-    found = []
+    """Return whether b/stranger can connect in each situation, from one source port. Close without FIN or RST."""
+    results = []
     with _socket_of("a/server") as server:
         server.bind((_ADDRESSES["a/server"], 0))
         server.listen()
@@ -193,33 +193,33 @@ def connect_twice(*situations: Situation) -> list[bool]:
             client = _socket_of("b/stranger")
             client.bind(("", 20000))  # below the ports that the kernel gives out
             client.settimeout(0.7)  # seconds, as for every cell
-            found.append(client.connect_ex(server.getsockname()) == 0)
-            for end in (client, server.accept()[0]) if found[-1] else ():
+            results.append(client.connect_ex(server.getsockname()) == 0)
+            for end in (client, server.accept()[0]) if results[-1] else ():
                 end.setsockopt(socket.IPPROTO_TCP, _TCP_REPAIR, 1)
                 end.close()
-    return found
+    return results
 
 
 def main() -> None:
     """Builds the lab and tries everything."""
     build()
-    found: dict[str, Any] = {"cells": 0, "wrong": []}
+    results: dict[str, Any] = {"cells": 0, "wrong": []}
     for machine in _MACHINES:
         load(f"m{machine}", new_frame())
     opening = [cell for cell in SITUATIONS[0].cells if "name:" not in cell]
-    found["open at the start"] = [cell for cell, answered in try_cells(opening).items() if answered]
+    results["open at the start"] = [cell for cell, answered in try_cells(opening).items() if answered]
     for situation in SITUATIONS:
         impose(situation)
         cells = [cell for cell in situation.cells if "name:" not in cell]  # there is no name service here
-        found["cells"] += len(cells)
+        results["cells"] += len(cells)
         for cell, answered in try_cells(cells).items():
             if answered != situation.cells[cell]:
-                found["wrong"].append(f"{situation.name}: {cell}: {'open' if answered else 'closed'}")
+                results["wrong"].append(f"{situation.name}: {cell}: {'open' if answered else 'closed'}")
     by_name = {situation.name: situation for situation in SITUATIONS}
     label, expressions = by_name["pods of the same namespace, by label, on one port"], by_name["labels by expressions"]
-    found |= follow_while_replacing(label, expressions, "b/stranger > a/server:8080", "a/friend > a/server:8080")
-    found["from the same port"] = connect_twice(SITUATIONS[0], label)
-    sys.stdout.write(json.dumps(found) + "\n")
+    results |= follow_while_replacing(label, expressions, "b/stranger > a/server:8080", "a/friend > a/server:8080")
+    results["from the same port"] = connect_twice(SITUATIONS[0], label)
+    sys.stdout.write(json.dumps(results) + "\n")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""What counts of an object, and where two states differ. No I/O."""
+"""Compares two snapshots of the cluster's objects, ignoring expected changes. It does no I/O."""
 
 import hashlib
 import json
@@ -28,7 +28,9 @@ def owners_of(body):
 def facts_of(body, *, resized=False):
     """Identity, content and field owners. `resized`: others may set its replica count, but holdfast must not own it."""
     metadata = body["metadata"]
-    notes = {key: one for key, one in metadata.get("annotations", {}).items() if key not in (*_COUNTERS, AWAKE_SIZE)}
+    notes = {
+        key: value for key, value in metadata.get("annotations", {}).items() if key not in (*_COUNTERS, AWAKE_SIZE)
+    }
     facts = {key: value for key, value in body.items() if key not in ("metadata", "status", "kind", "apiVersion")}
     facts |= {"uid": metadata["uid"], "labels": metadata.get("labels", {}), "annotations": notes}
     if "type" in body:  # a Secret
@@ -46,16 +48,18 @@ def facts_of(body, *, resized=False):
 def states(before, after):
     """Two snapshots, {"namespace/kind/name": body}, as facts that must be equal."""
     targets = [
-        (name.partition("/")[0], one["spec"]["scaleTargetRef"])
-        for name, one in before.items()
+        (name.partition("/")[0], autoscaler["spec"]["scaleTargetRef"])
+        for name, autoscaler in before.items()
         if "/horizontalpod" in name
     ]
     resized = {f"{namespace}/{target['kind'].lower()}s/{target['name']}" for namespace, target in targets}
     resized |= {name for name in before.keys() & after.keys() if _has_slept(before[name], after[name])}
     # Patroni makes this ConfigMap at its first failover or switchover, and keeps it.
     made = {name for name in after.keys() - before.keys() if fnmatchcase(name, "*/configmaps/*-failover")}
-    after = {name: one for name, one in after.items() if not (name in made and _is_idle_failover_key(one))}
-    return [{name: _facts(name, body, name in resized) for name, body in one.items()} for one in (before, after)]
+    after = {name: body for name, body in after.items() if not (name in made and _is_idle_failover_key(body))}
+    return [
+        {name: _facts(name, body, name in resized) for name, body in snapshot.items()} for snapshot in (before, after)
+    ]
 
 
 def _is_idle_failover_key(body):
@@ -63,15 +67,15 @@ def _is_idle_failover_key(body):
 
 
 def _has_slept(before, after):
-    asleep = any(AWAKE_SIZE in one["metadata"].get("annotations", {}) for one in (before, after))
-    old, new = (not {*_SLEEPING}.isdisjoint(owners_of(one).get(_SLEEP, [])) for one in (before, after))
+    asleep = any(AWAKE_SIZE in body["metadata"].get("annotations", {}) for body in (before, after))
+    old, new = (not {*_SLEEPING}.isdisjoint(owners_of(body).get(_SLEEP, [])) for body in (before, after))
     return asleep or (new and not old)
 
 
 def _facts(name, body, resized):
     kind, facts = name.split("/")[1], facts_of(body, resized=resized)
     if kind == "pods":
-        restarts = sum(one["restartCount"] for one in body["status"].get("containerStatuses", []))
+        restarts = sum(status["restartCount"] for status in body["status"].get("containerStatuses", []))
         return facts | {"restarts": restarts, "terminating": "deletionTimestamp" in body["metadata"]}
     if kind == "persistentvolumeclaims":  # operators label them by role
         return {"uid": facts["uid"], "spec": facts["spec"]}
@@ -86,22 +90,23 @@ def redelivered(before, after):
     """Patterns for the examples that the run has delivered from other manifests, as for an optional program."""
     names = [name for name in before.keys() & after.keys() if "/namespaces/" in name]
     stamps = {
-        name: {one[name]["metadata"].get("annotations", {}).get(STAMP) for one in (before, after)} for name in names
+        name: {snapshot[name]["metadata"].get("annotations", {}).get(STAMP) for snapshot in (before, after)}
+        for name in names
     }
-    return [f"{name.partition('/')[0]}/*" for name, seen in stamps.items() if len(seen) > 1]
+    return [f"{name.partition('/')[0]}/*" for name, values in stamps.items() if len(values) > 1]
 
 
 def excused(targets, nodes):
     """Patterns for the neighbour's pods on nodes that a fault has taken away, or emptied with `allow.drain`."""
-    whole = [one for one in targets if " with " not in one or one.endswith(" and all else")]
-    hit = [node for node in nodes for one in whole if f"{one} ".startswith((f"node {node} ", "all nodes "))]
+    whole = [target for target in targets if " with " not in target or target.endswith(" and all else")]
+    hit = [node for node in nodes for target in whole if f"{target} ".startswith((f"node {node} ", "all nodes "))]
     return [f"{NEIGHBOUR}/pods/on-{node}-*" for node in hit]
 
 
 def differences(before, after, declared=()):
     """A line for each difference of two states, {"namespace/kind/name": facts}, that no declared pattern covers."""
-    found = [line for name in sorted(before | after) for line in _lines(name, before.get(name), after.get(name))]
-    return [line for line in found if not any(fnmatchcase(line.partition(": ")[0], one) for one in declared)]
+    lines = [line for name in sorted(before | after) for line in _lines(name, before.get(name), after.get(name))]
+    return [line for line in lines if not any(fnmatchcase(line.partition(": ")[0], pattern) for pattern in declared)]
 
 
 def _lines(place, before, after):

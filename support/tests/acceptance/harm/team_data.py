@@ -33,18 +33,18 @@ class Store:
         return self.ask(cluster, table if self.database else f"MSET {' '.join(f'{key} {key}' for key in KEYS)}")
 
     def read(self, cluster):
-        """How many are as they were written; None while no primary answers."""
+        """Return how many of the seeded rows or keys are intact, or None if no primary responds."""
         if self.database:
-            told = self.ask(cluster, "SELECT count(*) FROM team.own WHERE text = md5(id::text)")
-            return told and int(told)
-        told = self.ask(cluster, f"MGET {' '.join(KEYS)}")
-        return None if told is None else len(set(told.split()) & set(KEYS))
+            output = self.ask(cluster, "SELECT count(*) FROM team.own WHERE text = md5(id::text)")
+            return output and int(output)
+        output = self.ask(cluster, f"MGET {' '.join(KEYS)}")
+        return None if output is None else len(set(output.split()) & set(KEYS))
 
     def remove(self, cluster):
         self.ask(cluster, "DROP SCHEMA team CASCADE" if self.database else f"DEL {' '.join(KEYS)}")
 
     def ask(self, cluster, command):
-        """The primary's answer, or None."""
+        """Run a command on the primary and return its output, or None if no primary responds."""
         script = self._script(command)
         for pod in self.pods(cluster):
             for container in pod["spec"]["containers"]:
@@ -56,8 +56,8 @@ class Store:
         return None
 
     def pods(self, cluster):
-        found = cluster.list("pods", self.namespace)
-        return [one for one in found if is_ready(one) and one["metadata"]["name"].startswith(f"{self.workload}-")]
+        pods = cluster.list("pods", self.namespace)
+        return [pod for pod in pods if is_ready(pod) and pod["metadata"]["name"].startswith(f"{self.workload}-")]
 
     def _script(self, command):
         """A Redis without an append-only file may lose its keys in a fault by its own settings."""
@@ -70,15 +70,15 @@ class Store:
 
 
 def stores_of(cluster):
-    """Those of the delivered examples and set-ups."""
-    found = []
+    """Return the PostgreSQL and Redis stores of the deployed examples and set-ups."""
+    stores = []
     for system in systems.among(systems.delivered(cluster)):
         profile = load_profile(system.name)
-        for word in ("postgres", "redis"):
-            for name, section in profile.section(word).items():
-                database = section.account.database if word == "postgres" else ""
-                found.append(Store(system.namespace, profile.entry(name).name, database))
-    return found
+        for kind in ("postgres", "redis"):
+            for name, section in profile.section(kind).items():
+                database = section.account.database if kind == "postgres" else ""
+                stores.append(Store(system.namespace, profile.entry(name).name, database))
+    return stores
 
 
 def on_each(stores, action):

@@ -40,7 +40,7 @@ def may_inject(words):
 
 
 class Watch:
-    """`declared`: patterns of what the current test changes on purpose."""
+    """Detects unintended changes. `declared` holds patterns for what the current test changes on purpose."""
 
     def __init__(self):
         self.declared, self._has_neighbour = [], False
@@ -54,30 +54,32 @@ class Watch:
             yield
             return
         begun, on_purpose = time.monotonic(), self.declared
-        nodes = [one["metadata"]["name"] for one in cluster.list("nodes")]
+        nodes = [node["metadata"]["name"] for node in cluster.list("nodes")]
         self._bring_neighbour(cluster, nodes)
         stores = team_data.stores_of(cluster)
-        seeded = team_data.on_each(stores, lambda one: one.seed(cluster))
-        stores = [one for one, told in zip(stores, seeded, strict=True) if told is not None]
-        opted_in = [one["metadata"] for one in cluster.list("namespaces", labels=_OPT_IN)]
-        places = {NEIGHBOUR, *(one["name"] for one in opted_in if "deletionTimestamp" not in one)}
+        seeded = team_data.on_each(stores, lambda store: store.seed(cluster))
+        stores = [store for store, output in zip(stores, seeded, strict=True) if output is not None]
+        opted_in = [namespace["metadata"] for namespace in cluster.list("namespaces", labels=_OPT_IN)]
+        places = {NEIGHBOUR, *(metadata["name"] for metadata in opted_in if "deletionTimestamp" not in metadata)}
         before, logged = _snapshot(cluster, places), fault_log.entries(cluster) or {}
         took = time.monotonic() - begun
         try:
             yield
             begun = time.monotonic()
-            faults = [json.loads(one) for key, one in (fault_log.entries(cluster) or {}).items() if key not in logged]
+            faults = [
+                json.loads(entry) for key, entry in (fault_log.entries(cluster) or {}).items() if key not in logged
+            ]
             if faults or always:
-                declared = [*on_purpose, *_STAYS, *excused([one["target"] for one in faults], nodes)]
+                declared = [*on_purpose, *_STAYS, *excused([fault["target"] for fault in faults], nodes)]
                 while (harm := _harm(cluster, before, places, stores, declared)) and time.monotonic() < begun + settle:
                     SYSTEM_CLOCK.sleep(2.0)
                 took += time.monotonic() - begun
-                names = ", ".join(one.name for one in stores) or "no store"
+                names = ", ".join(store.name for store in stores) or "no store"
                 sys.stdout.write(f"Looked for harm in {len(before)} objects and {names} ({took:.1f} s)\n")
                 assert not harm, "The run has done harm:\n" + "\n".join(harm)
         finally:
             with suppress(ApiError):
-                team_data.on_each(stores, lambda one: one.remove(cluster))
+                team_data.on_each(stores, lambda store: store.remove(cluster))
 
     def close(self):
         if self._has_neighbour:
@@ -89,13 +91,13 @@ class Watch:
 
         def running(_):
             named = cluster.list("namespaces", fields=f"metadata.name={NEIGHBOUR}")
-            if any("deletionTimestamp" in one["metadata"] for one in named):  # that of an earlier pytest
+            if any("deletionTimestamp" in namespace["metadata"] for namespace in named):  # that of an earlier pytest
                 return []
             if not cluster.list("deployments", NEIGHBOUR):
                 for body in _neighbour(nodes):
                     cluster.apply(body, NEIGHBOUR)
             pods = cluster.list("pods", NEIGHBOUR)
-            return [is_ready(one) and "deletionTimestamp" not in one["metadata"] for one in pods]
+            return [is_ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in pods]
 
         self._has_neighbour = True
         eventually(running, equal_to([True] * len(nodes)), _START_S, "The neighbour must run", retrying=(ApiError,))
@@ -114,18 +116,20 @@ def _neighbour(nodes):
 
 def _snapshot(cluster, places):
     kinds = [*KINDS, *([f"{_CNPG}/clusters"] if cluster.serves(_CNPG) else [])]
-    found = [(kind.rpartition("/")[2], one) for kind in kinds for one in cluster.list(kind)]
-    found += [("pods", one) for one in cluster.list("pods", NEIGHBOUR)]
-    named = {f"{one['metadata']['namespace']}/{kind}/{one['metadata']['name']}": one for kind, one in found}
-    named |= {f"{(name := one['metadata']['name'])}/namespaces/{name}": one for one in cluster.list("namespaces")}
-    nodes = {f"/nodes/{one['metadata']['name']}": one for one in cluster.list("nodes")}
-    return nodes | {name: one for name, one in named.items() if name.partition("/")[0] in places}
+    objects = [(kind.rpartition("/")[2], body) for kind in kinds for body in cluster.list(kind)]
+    objects += [("pods", body) for body in cluster.list("pods", NEIGHBOUR)]
+    named = {f"{body['metadata']['namespace']}/{kind}/{body['metadata']['name']}": body for kind, body in objects}
+    named |= {f"{(name := body['metadata']['name'])}/namespaces/{name}": body for body in cluster.list("namespaces")}
+    nodes = {f"/nodes/{body['metadata']['name']}": body for body in cluster.list("nodes")}
+    return nodes | {name: body for name, body in named.items() if name.partition("/")[0] in places}
 
 
 def _harm(cluster, before, places, stores, declared):
     after = _snapshot(cluster, places)
     old, new = states(before, after)
-    awake = [one for one in stores if not is_asleep(cluster, one.namespace)]
-    old |= {one.name: team_data.COUNT for one in awake}
-    new |= dict(zip((one.name for one in awake), team_data.on_each(awake, lambda one: one.read(cluster)), strict=True))
+    awake = [store for store in stores if not is_asleep(cluster, store.namespace)]
+    old |= {store.name: team_data.COUNT for store in awake}
+    new |= dict(
+        zip((store.name for store in awake), team_data.on_each(awake, lambda store: store.read(cluster)), strict=True)
+    )
     return differences(old, new, [*declared, *redelivered(before, after)])

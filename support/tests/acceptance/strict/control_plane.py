@@ -22,8 +22,8 @@ def _free_ports(number):
         return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(number)]
 
 
-def until(true, what):
-    eventually(lambda _: bool(true()), equal_to(True), 3 * HUNG_S, what, retrying=(ApiError, Refusal))
+def until(condition, message):
+    eventually(lambda _: bool(condition()), equal_to(True), 3 * HUNG_S, message, retrying=(ApiError, Refusal))
 
 
 @contextmanager
@@ -31,9 +31,9 @@ def running(programs, folder):
     """Gives the administrator's client. `folder` gets a kubeconfig for each user, under that name."""
     api, etcd, peers = _free_ports(3)
     key, certificate = folder / "key", folder / "crt"
-    words = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=strict"]
-    words += ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate]
-    subprocess.run(words, check=True, capture_output=True)
+    command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=strict"]
+    command += ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate]
+    subprocess.run(command, check=True, capture_output=True)
     admin, team = tokens = [secrets.token_hex(16) for _ in USERS]
     (folder / "tokens").write_text(f"{admin},admin,admin,system:masters\n{team},team,team\n")
     for user, token in zip(USERS, tokens, strict=True):
