@@ -35,7 +35,7 @@ REMOVED_S = SILENT_S + 90.0
 
 @pytest.fixture(scope="module")
 def delivered(run: Run) -> None:
-    """The next set-up puts it to sleep."""
+    """Deploy the set-up. It needs no teardown, because the next set-up scales it to zero."""
     up = run(HOLDFAST, "up", "--with", HOME)
     assert up.code == 0, up.trouble
 
@@ -51,7 +51,7 @@ def profile(tmp_path: Path) -> str:
 
 @pytest.fixture
 def kubeconfig(run: Run, profile: str, tmp_path: Path) -> Iterator[Path]:
-    """Of an account with what `holdfast rights` prints."""
+    """Yield a kubeconfig for an account with the permissions that `holdfast rights` prints."""
     rights = run(HOLDFAST, "rights", env={"HOLDFAST_PROFILE": profile}).text
     accounts.grant(rights)
     try:

@@ -26,7 +26,7 @@ PROMISED_S = 8 * 60.0  # seconds: ten minutes, of which two are for typing
 
 @pytest.fixture
 def kubeconfig(run: Run, tmp_path: Path) -> Iterator[Path]:
-    """That of the account `suite`, which may do nothing yet. Whatever the way has made is removed afterwards."""
+    """Yield a kubeconfig for the account `suite`, without permissions. Afterwards undo the quickstart."""
     roles = run(HOLDFAST, "rights").text
     bare = [body for body in yaml.safe_load_all(roles) if body["kind"] in ("Namespace", "ServiceAccount")]
     accounts.grant(yaml.safe_dump_all(bare))

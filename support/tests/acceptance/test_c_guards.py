@@ -79,13 +79,13 @@ def powerless(machine: str, seconds: float = 45) -> Fault:
 
 
 def kept_from(way: str) -> Callable[[], Fault]:
-    """The machine of the control plane, hit in one of the other ways."""
+    """Return a factory for a fault of this kind on the control plane node."""
     return lambda: NodeFault(EmbeddedProvider().node_faults, "holdfast-1", 9, way)
 
 
 @dataclass(frozen=True)
 class Case:
-    """One unsafe situation, and words of the refusal."""
+    """An unsafe situation. `words` is a text that the refusal must contain."""
 
     name: str
     words: str

@@ -43,7 +43,7 @@ def delivered(run: Run) -> Iterator[None]:
 
 
 def stored(prefix: str) -> int:
-    """As the application itself lists them; 0 while it does not answer."""
+    """Count the application's records with this prefix. Return 0 if it does not respond."""
     path = f"/api/v1/namespaces/notes/services/notes:8888/proxy/v1/{_RECORDS}?like_text={prefix}*"
     try:
         return len(json.loads(kubectl.run(EmbeddedProvider(), ["get", "--raw", path]))["data"])

@@ -52,13 +52,13 @@ spec:
 
 
 def primary(namespace: str) -> tuple[str, str]:
-    """Its pod and node; empty while there is none."""
+    """Return the primary's pod and node, or empty strings if there is no primary."""
     pods = accounts.administrator().list("pods", namespace, "cnpg.io/instanceRole=primary")
     return (pods[0]["metadata"]["name"], pods[0]["spec"]["nodeName"]) if pods else ("", "")
 
 
 def leadership() -> tuple[str, str]:
-    """Of the neighbour: who leads, and since when."""
+    """Return the neighbour's primary and the time of its promotion."""
     status = accounts.administrator().get("postgresql.cnpg.io/v1/clusters", "ledger", THEIRS)["status"]
     return status["currentPrimary"], status["currentPrimaryTimestamp"]
 

@@ -26,7 +26,7 @@ def _delivered(run):
 
 
 def drill(run, folder, old="", new="", rpo=300, command="test --tags @PG-116"):
-    """With one change in the manifest; nothing of the copy may be left."""
+    """Run holdfast with `old` replaced by `new` in the manifest, and assert that no restored object remains."""
     profile = yaml.safe_load(file_of("single").read_text()) | {"observer": {"image": "holdfast/observer:1"}}
     way = {"file": "restore.yaml", "server": {"app": "restored"}, "user": "postgres", "cronjob": "dump"}
     profile["postgres"]["orders"]["restore"] = {"namespace": "single-restore", "rto_s": 600, "rpo_s": rpo}

@@ -27,7 +27,7 @@ def _delivered(run):
 
 
 def in_workspace(run, folder, ending, *words, **more):
-    """With the profile of the set-up, whose database has a command with this ending."""
+    """Run holdfast with a `fail_over` script whose last line is `ending`."""
     profile = yaml.safe_load(file_of("outside").read_text()) | {"observer": {"image": "holdfast/observer:1"}} | more
     profile["postgres"]["pages"] |= {"fail_over": ["./cloud", ARGUMENT], "back_within_s": 5}
     (folder / "holdfast.yaml").write_text(yaml.safe_dump(profile))

@@ -41,7 +41,7 @@ Files = dict[str, tuple[float, bytes]]  # name -> when it was written, and its c
 
 @dataclass(frozen=True)
 class Drilled:
-    """What the drill said, and what was seen around it."""
+    """The drill's output, and the state of the archive and the live database before and after it."""
 
     text: str
     ledger: str
@@ -53,7 +53,7 @@ class Drilled:
 
 
 def _archive() -> Files:
-    """Without what is just being written."""
+    """Return the files of the pgBackRest repository, except those still being written."""
     platform = EmbeddedProvider()
     words = [kubectl.program(platform), f"--kubeconfig={platform.kubeconfig}", "-n", SHOP, "exec", "pgbackrest-0"]
     tar = ["tar", "-C", REPOSITORY, "--format=posix", "--exclude=*.tmp", "-c", "archive", "backup"]
@@ -92,7 +92,7 @@ def drilled(run) -> Drilled:
 
 
 def _rows_after_a_plain_restore(files: Files, ledger: str) -> int:
-    """On this host, with nothing but pgBackRest's defaults."""
+    """Restore these files on this host with pgBackRest's defaults, and count the ledger's rows."""
     with tempfile.TemporaryDirectory(prefix="holdfast-") as name:
         folder, port = Path(name), free_port()
         for file, (_, contents) in files.items():
@@ -122,7 +122,9 @@ def _rows_after_a_plain_restore(files: Files, ledger: str) -> int:
 
 def test_the_measured_loss_is_that_of_a_plain_restore_of_the_archive_as_it_was(drilled: Drilled) -> None:
     match = re.search(
-        r"lacks: (?:([\d.]+) s to )?([\d.]+) s, .*?lacks (\d+) of (\d+) test writes", drilled.text, re.DOTALL
+        r"oldest missing write: (?:([\d.]+) s to )?([\d.]+) s, .*?lacks (\d+) of (\d+) test writes",
+        drilled.text,
+        re.DOTALL,
     )
     assert match, drilled.text
     least, most, lost, confirmed = float(match[1] or match[2]), float(match[2]), int(match[3]), int(match[4])

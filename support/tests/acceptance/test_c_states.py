@@ -1,4 +1,4 @@
-"""What looks well at a glance and is not, as a real cluster tells of it."""
+"""Workloads and Services on a real cluster that look healthy at first sight but are not."""
 
 from __future__ import annotations
 

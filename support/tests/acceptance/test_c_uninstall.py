@@ -59,7 +59,7 @@ class Team:
         self.name, self.image, self._folder, self._run = name, image, folder, run
 
     def profile(self, image: str = "") -> str:
-        """The path of its file."""
+        """Write the team's profile and return its path."""
         profile = {
             "promises": ["web"],
             "web": {"site": {"url": "http://app:8000", "workloads": ["app"]}},
@@ -71,12 +71,12 @@ class Team:
         return str(file)
 
     def holdfast(self, *words: str, image: str = "", kubeconfig: Path | None = None) -> Ran:
-        """As on a cluster that holdfast has not made."""
+        """Run holdfast with the team's profile, treating the cluster as an existing one."""
         env = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_KUBECONFIG": str(kubeconfig or state_dir() / "kubeconfig")}
         return self._run(HOLDFAST, "--profile", self.profile(image), *words, env=env)
 
     def observer(self, cluster: Cluster) -> Observer:
-        """Installed."""
+        """Install the team's observer and return it."""
         made = Observer(cluster, "test", [load_profile(self.profile())])
         made.ensure(Source(image=self.image), SOON_S)
         return made
@@ -89,7 +89,7 @@ def cluster() -> Cluster:
 
 @pytest.fixture(scope="module")
 def teams(cluster: Cluster, run: Run, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Team]]:
-    """The second calls the observer's image by its full name, which the nodes know, and so has another."""
+    """Create two teams. The second uses the image's fully qualified name, so it gets a separate observer."""
     names = {name for node in cluster.list("nodes") for image in node["status"]["images"] for name in image["names"]}
     (full,) = (name for name in names if name.endswith(f"/{OWN_IMAGE}"))
     container = {"name": "app", "image": OWN_IMAGE, "command": ["python3", "-m", "http.server"]}
@@ -118,7 +118,7 @@ def teams(cluster: Cluster, run: Run, tmp_path_factory: pytest.TempPathFactory) 
 
 
 def pods_of(cluster: Cluster, image: str, role: str = "observer") -> dict[str, dict]:
-    """By uid."""
+    """Return holdfast's pods with this role and image by UID, except terminating ones."""
     found = cluster.list("pods", NAMESPACE, f"holdfast.dev/role={role},{INSTANCE}")
     staying = [pod for pod in found if "deletionTimestamp" not in pod["metadata"]]
     return {pod["metadata"]["uid"]: pod for pod in staying if pod["spec"]["containers"][0]["image"] == image}

@@ -1,4 +1,4 @@
-"""What goes away and comes back: power of everything, and `down`, which leaves nothing on the machine."""
+"""The embedded cluster survives a power cut, can be compiled, and leaves nothing on the host after `down`."""
 
 from __future__ import annotations
 

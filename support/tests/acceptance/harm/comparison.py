@@ -37,7 +37,10 @@ def facts_of(body, *, resized=False):
         facts |= {part: _digests(facts.get(part, {})) for part in ("data", "annotations")}
     if resized:
         facts["spec"] = {key: value for key, value in body["spec"].items() if key not in ("replicas", "suspend")}
-    facts["owners"], ignored = {}, (AWAKE_SIZE, "metadata.annotations", *_SLEEPING * resized)
+    ignored = (AWAKE_SIZE, "metadata.annotations")
+    if resized:
+        ignored += _SLEEPING
+    facts["owners"] = {}
     for manager, fields in owners_of(body).items():
         for field in fields:
             if manager == OURS or not field.endswith(ignored):
