@@ -1,1 +1,1 @@
-"""The example system svetu."""
+"""The example system svetu, a marketplace: its application, manifests, holdfast binding and sabotages."""

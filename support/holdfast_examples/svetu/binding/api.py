@@ -1,6 +1,6 @@
-"""The marketplace's two interfaces: the monolith's over HTTP, and that of the listings service over gRPC.
+"""Builds requests and parses responses for the monolith's HTTP API and the listings service's gRPC API.
 
-Both are asked by calls that are still to be made, and both answers tell the same of a listing.
+Nothing is sent from here. Both APIs return the same information about a listing.
 """
 
 from __future__ import annotations
@@ -16,91 +16,106 @@ from urllib.parse import urlencode
 
 from holdfast import HttpRequest, HttpResponse
 
-DESCRIPTIONS, SERVICE = Path(__file__).with_name("listings.binpb"), "listings.v1.ListingsService"
-MONOLITH, LISTINGS, COPIER = "monolith", "listings service", "copier"  # as profiles call them
+DESCRIPTIONS = Path(__file__).with_name("listings.binpb")
+SERVICE = "listings.v1.ListingsService"
+MONOLITH, LISTINGS, COPIER = "monolith", "listings service", "copier"  # the workloads' names in a profile
 OPEN, LIST, SEARCH, PUBLISH, CHANGE, REMOVE = "open", "list", "search", "publish", "change", "remove"
 READS = (OPEN, LIST, SEARCH)
-SIDE, HELPED = "x-served-side", "x-fallback"  # headers: who has answered, and why the monolith did for the other one
-SIDES = {"monolith": MONOLITH, "microservice": LISTINGS}  # as the first of them calls each
+SIDE = "x-served-side"  # names the backend that served the request
+HELPED = "x-fallback"  # says why the monolith responded in place of the listings service
+SIDES = {"monolith": MONOLITH, "microservice": LISTINGS}  # by the value of x-served-side
 _PATH = "/api/v1/marketplace"
-_PRIVATE = {"source_type": "c2c"}  # a listing of a private seller: those of shops always stay with the monolith
-TITLE = "Test lamp"  # with which that of every listing of the suite begins
+_PRIVATE_SELLER = {"source_type": "c2c"}  # listings of shops (b2c) always stay with the monolith
+TITLE = "Test lamp"  # the title of every test listing starts with this
 DESCRIPTION = "Made by the acceptance tests"
-PRICE = Decimal("45.50")  # with cents, which must survive every copy
-_MOST = 100  # listings in one answer
+PRICE = Decimal("45.50")  # has cents, to check that replication keeps them
+_PAGE_SIZE = 100
 
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """A listing as its seller knows it."""
+    """An item for sale, with the content that the marketplace is expected to have for it."""
 
-    id: int  # 0: it has none yet
+    id: int  # 0 until it is published
     title: str
     price: Decimal
     seller: int
     description: str = ""
     removed: bool = False
-    key: str = ""  # what is published with the same one is published once
+    key: str = ""  # requests with the same idempotency key publish only one listing
     category: int = 1
-    pictures: Sequence[tuple[str, bool]] = ()  # in their order: the address, and whether it is the main one
+    pictures: Sequence[tuple[str, bool]] = ()  # (URL, whether it is the main picture), in display order
     of_shop: bool = False
 
     @property
     def told(self) -> Mapping[str, Any]:
-        """What a seller says of it."""
+        """The fields that a seller enters: title, price and description."""
         return {"title": self.title, "price": float(self.price), "description": self.description}
 
 
 def new_listing(seller: int) -> Listing:
-    """What nobody else sells: its title is found by nothing else."""
+    """Return an unpublished listing with a unique title, so that a search for it finds no other."""
     title = f"{TITLE} {secrets.token_hex(6)}"
     return Listing(0, title, PRICE, seller, DESCRIPTION, key=str(uuid.uuid4()))
 
 
-def _over_http(method: str, one: Listing, body: Any = None, **headers: str) -> HttpRequest:
-    source = "b2c" if one.of_shop else "c2c"
-    return HttpRequest(method, f"{_PATH}/listings{f'/{one.id}' if one.id else ''}?source_type={source}", body, headers)
+def _listing_request(method: str, listing: Listing, body: Any = None, **headers: str) -> HttpRequest:
+    """Build an HTTP request to the listing's URL, or to the collection if the listing has no id yet."""
+    source_type = "b2c" if listing.of_shop else "c2c"
+    path = f"{_PATH}/listings/{listing.id}" if listing.id else f"{_PATH}/listings"
+    return HttpRequest(method, f"{path}?source_type={source_type}", body, headers)
 
 
 def search(**terms: object) -> HttpRequest:
-    """Among private listings, by words (`query`), `category_id`, `min_price` and `max_price`."""
-    return HttpRequest("GET", f"{_PATH}/search?{urlencode({**_PRIVATE, 'limit': _MOST, **terms})}")
+    """Build a request that searches private sellers' listings by `query`, `category_id`, `min_price` or
+    `max_price`.
+    """
+    query_string = urlencode({**_PRIVATE_SELLER, "limit": _PAGE_SIZE, **terms})
+    return HttpRequest("GET", f"{_PATH}/search?{query_string}")
 
 
-# What people do with a listing -> how it is asked for, of the monolith over HTTP.
+# For each operation, the function that builds the HTTP request to the monolith.
 OVER_HTTP: Mapping[str, Callable[[Listing], HttpRequest]] = {
-    OPEN: lambda one: _over_http("GET", one),
-    SEARCH: lambda one: search(query=one.title),
-    PUBLISH: lambda one: _over_http(
-        "POST", one, {**_PRIVATE, "category_id": one.category, **one.told}, **{"Idempotency-Key": one.key}
+    OPEN: lambda listing: _listing_request("GET", listing),
+    SEARCH: lambda listing: search(query=listing.title),
+    PUBLISH: lambda listing: _listing_request(
+        "POST",
+        listing,
+        {**_PRIVATE_SELLER, "category_id": listing.category, **listing.told},
+        **{"Idempotency-Key": listing.key},
     ),
-    CHANGE: lambda one: _over_http("PUT", one, {**_PRIVATE, **one.told}),
-    REMOVE: lambda one: _over_http("DELETE", one, _PRIVATE),
+    CHANGE: lambda listing: _listing_request("PUT", listing, {**_PRIVATE_SELLER, **listing.told}),
+    REMOVE: lambda listing: _listing_request("DELETE", listing, _PRIVATE_SELLER),
 }
-_NEW = {"currency": "RSD", "quantity": 1}
-# The same of the listings service over gRPC.
+_CREATE_DEFAULTS = {"currency": "RSD", "quantity": 1}
+# For each operation, the function that builds the gRPC call to the listings service.
 OVER_GRPC: Mapping[str, Callable[[Listing], HttpRequest]] = {
-    OPEN: lambda one: HttpRequest("", "GetListing", {"id": one.id}),
-    LIST: lambda one: HttpRequest("", "ListListings", {"user_id": one.seller, "limit": _MOST}),
-    SEARCH: lambda one: HttpRequest("", "SearchListings", {"query": one.title, "limit": _MOST}),
-    PUBLISH: lambda one: HttpRequest(
+    OPEN: lambda listing: HttpRequest("", "GetListing", {"id": listing.id}),
+    LIST: lambda listing: HttpRequest("", "ListListings", {"user_id": listing.seller, "limit": _PAGE_SIZE}),
+    SEARCH: lambda listing: HttpRequest("", "SearchListings", {"query": listing.title, "limit": _PAGE_SIZE}),
+    PUBLISH: lambda listing: HttpRequest(
         "",
         "CreateListing",
-        {**_NEW, "category_id": one.category, "user_id": one.seller, **one.told},
-        {"X-Idempotency-Key": one.key},
+        {**_CREATE_DEFAULTS, "category_id": listing.category, "user_id": listing.seller, **listing.told},
+        {"X-Idempotency-Key": listing.key},
     ),
-    CHANGE: lambda one: HttpRequest("", "UpdateListing", {"id": one.id, "user_id": one.seller, **one.told}),
-    REMOVE: lambda one: HttpRequest("", "DeleteListing", {"id": one.id, "user_id": one.seller}),
+    CHANGE: lambda listing: HttpRequest(
+        "", "UpdateListing", {"id": listing.id, "user_id": listing.seller, **listing.told}
+    ),
+    REMOVE: lambda listing: HttpRequest("", "DeleteListing", {"id": listing.id, "user_id": listing.seller}),
 }
 
 
-def shown(answer: HttpResponse) -> Sequence[Mapping[str, Any]]:
-    """The listings in an answer of either; one that only has the number of a new listing tells that."""
-    body = answer.body if isinstance(answer.body, dict) else {}
-    found = next((body[key] for key in ("data", "listing", "listings") if key in body), body)
-    return found if isinstance(found, list) else [found]
+def shown(response: HttpResponse) -> Sequence[Mapping[str, Any]]:
+    """Return the listings in a response from either backend.
+
+    If the body wraps no listing, as when it only has a new listing's id, the body itself is the only item.
+    """
+    body = response.body if isinstance(response.body, dict) else {}
+    payload = next((body[key] for key in ("data", "listing", "listings") if key in body), body)
+    return payload if isinstance(payload, list) else [payload]
 
 
 def pictures_of(listing: Mapping[str, Any]) -> list[tuple[str, bool]]:
-    """Those of a listing in an answer of either, in the order in which they are shown."""
-    return [(one["url"], bool(one.get("is_main", one.get("is_primary")))) for one in listing.get("images", ())]
+    """Return (URL, whether it is the main picture) for each picture of a listing from either backend, in order."""
+    return [(image["url"], bool(image.get("is_main", image.get("is_primary")))) for image in listing.get("images", ())]

@@ -1,4 +1,4 @@
-"""The circuit breaker of the one instance of the monolith that everybody has asked, by its figures and its answers."""
+"""Checks the monolith's circuit breaker, by the metrics and responses of the pod that gets the test's requests."""
 
 from __future__ import annotations
 
@@ -14,56 +14,63 @@ from holdfast_examples.svetu.binding.api import LISTINGS
 from holdfast_examples.svetu.binding.market import BREAKER, INVITED, market_of
 from holdfast_examples.svetu.binding.visits import come
 
-_OPEN = 2  # its state; 1 is half-open
-_TRIPS = "marketplace_circuit_breaker_trips_total"
-_PAUSE_S = 60.0  # seconds in which it must have closed: twice the pause of the owner's document
+_STATE_OPEN = 2  # 0 is closed, and 1 is half-open
+_TRIPS_METRIC = "marketplace_circuit_breaker_trips_total"
+_CLOSE_TIMEOUT_S = 60.0  # twice the time for which svetu's test document lets the breaker stay open
 
 
 def figures(world: World) -> Mapping[str, float]:
-    """What that instance tells now."""
+    """Return the current metrics of the monolith pod that gets the scenario's requests."""
     system = market_of(world)
     return system.figures(system.monoliths[system.only_at or 0])
 
 
 def has_opened() -> ComplaintMatcher[Mapping[str, float]]:
-    """Matches figures of a circuit breaker that is open, and has counted that."""
+    """Match metrics which show that the circuit breaker is open and has tripped at least once."""
 
-    def complaints(told: Mapping[str, float]) -> list[str]:
-        state, trips = told.get(BREAKER), told.get(_TRIPS)
-        return [] if state == _OPEN and trips else [f"{BREAKER} is {state}, and {_TRIPS} is {trips}"]
+    def complaints(metrics: Mapping[str, float]) -> list[str]:
+        state, trips = metrics.get(BREAKER), metrics.get(_TRIPS_METRIC)
+        if state == _STATE_OPEN and trips:
+            return []
+        return [
+            f"{BREAKER} is {state} (expected {_STATE_OPEN}, open), and {_TRIPS_METRIC} is {trips} (expected at least 1)"
+        ]
 
     return without_complaints("an open circuit breaker", complaints)
 
 
 @dataclass(slots=True)
 class Trials:
-    """How often the listings service has answered since the circuit breaker was open, and its state after that."""
+    """The number of successful trial calls since the circuit breaker opened, and its state after them."""
 
     successful: int = 0
-    state: float = _OPEN
+    state: float = _STATE_OPEN
 
 
 def try_until_closed(world: World) -> Trials:
-    """An invited customer asks until it is closed, or for a minute."""
+    """Open listings as an invited customer until the circuit breaker closes, for at most a minute."""
     demand_open(world.installation.profile, "side_headers")
     people, trials = market_of(world).people(INVITED, 1), Trials()
 
-    def look(_: Deadline) -> float:
-        trials.successful += sum(one.side == LISTINGS for one in come(world, people, "open a listing").visits)
-        trials.state = figures(world).get(BREAKER, _OPEN)
+    def request_and_read_state(_: Deadline) -> float:
+        trials.successful += sum(visit.side == LISTINGS for visit in come(world, people, "open a listing").visits)
+        trials.state = figures(world).get(BREAKER, _STATE_OPEN)
         return trials.state
 
     with contextlib.suppress(Broken):
-        eventually(look, equal_to(0), _PAUSE_S, "The circuit breaker must close")
+        eventually(request_and_read_state, equal_to(0), _CLOSE_TIMEOUT_S, "The circuit breaker must close")
     return trials
 
 
-def closed_it_after(number: int) -> ComplaintMatcher[Trials]:
-    """Matches when it has closed, and with exactly so many answers of the listings service."""
+def closed_it_after(expected_calls: int) -> ComplaintMatcher[Trials]:
+    """Match if the circuit breaker closed after exactly `expected_calls` successful trial calls."""
 
-    def complaints(seen: Trials) -> list[str]:
-        if seen.state:
-            return [f"it is not closed after {_PAUSE_S:g} s and {seen.successful} successful trials"]
-        return [] if seen.successful == number else [f"it closed after {seen.successful}"]
+    def complaints(trials: Trials) -> list[str]:
+        calls = f"{trials.successful} successful trial calls"
+        if trials.state:
+            return [f"the circuit breaker had not closed after {_CLOSE_TIMEOUT_S:g} s and {calls}"]
+        if trials.successful != expected_calls:
+            return [f"the circuit breaker closed after {calls}"]
+        return []
 
-    return without_complaints(f"{number} successful trials", complaints)
+    return without_complaints(f"{expected_calls} successful trial calls", complaints)

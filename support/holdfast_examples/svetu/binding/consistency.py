@@ -1,4 +1,4 @@
-"""Two stores that must stay in step: every private listing of the monolith and of the listings service, both ways."""
+"""Checks that the monolith and the listings service hold the same listings of private sellers."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, OPEN
 from holdfast_examples.svetu.binding.market import INVITED, MAIN, ORDINARY, TABLES, Marketplace, market_of
 from holdfast_examples.svetu.binding.visits import OTHER_PICTURES, Visit
 
-# Everything that both sides know of a listing; those of shops are not copied.
-_ALL = """
+# Selects every field that both backends store. It leaves out the listings of shops, which are not replicated.
+_SELECT_LISTINGS = """
 SELECT l.id, l.uuid::text AS uuid, l.user_id, l.category_id, l.title, l.description, l.price, l.currency, l.status,
   l.quantity, l.version, l.created_at AT TIME ZONE 'UTC' AS created_at, l.updated_at AT TIME ZONE 'UTC' AS updated_at,
   l.is_deleted,
@@ -23,9 +23,9 @@ SELECT l.id, l.uuid::text AS uuid, l.user_id, l.category_id, l.title, l.descript
    FROM listing_attributes WHERE listing_id = l.id) AS attributes
 FROM {table} l WHERE l.storefront_id IS NULL
 """
-_DIGESTS = "SELECT id, md5(one::text) AS digest FROM ({all}) AS one"
-_SOME = "SELECT * FROM ({all}) AS one WHERE id = ANY(%s)"
-_INDEX = """
+_SELECT_DIGESTS = "SELECT id, md5(one::text) AS digest FROM ({all}) AS one"
+_SELECT_BY_IDS = "SELECT * FROM ({all}) AS one WHERE id = ANY(%s)"
+_SELECT_INDEX_MISMATCHES = """
 SELECT coalesce(l.id, d.listing_id) AS id, d.listing_id IS NOT NULL AS found,
   coalesce(l.status = 'active' AND NOT l.is_deleted, false) AS for_sale
 FROM listings l FULL JOIN search_documents d ON d.listing_id = l.id
@@ -33,150 +33,189 @@ WHERE (coalesce(l.status = 'active' AND NOT l.is_deleted, false)) <> (d.listing_
   OR (d.price, d.category_id) <> (l.price, l.category_id)
   OR NOT tsvector_to_array(d.document) @> tsvector_to_array(to_tsvector('simple', l.title))
 """
-_INDEXED = {  # whether the index has it, and whether it is for sale
-    (True, False): "removed listings are still found",
-    (False, True): "listings for sale are not found",
-    (True, True): "the search index has other words, another price or another category than the listing",
+_INDEX_PROBLEMS = {  # by (whether the listing is in the index, whether it is for sale)
+    (True, False): "removed listings are still in the search index",
+    (False, True): "listings that are for sale are missing from the search index",
+    (True, True): "the search index has a wrong title, price or category",
 }
-_SHOWN = 5  # listings of which each difference is named
-_SEEN = 10  # listings that people look at on both sides
+_MAX_DETAILED_LISTINGS = 5  # how many differing listings are compared field by field
+_MAX_VISITED_LISTINGS = 10  # how many listings are also requested from both backends
 
 
 @dataclass(frozen=True, slots=True)
 class InStep:
-    """What is not the same on both sides."""
+    """The result of comparing the listings in the monolith with those in the listings service."""
 
-    number: int  # private listings of the monolith
-    missing: Mapping[str, Collection[int]]  # side -> listings that only the other one has
-    different: Sequence[tuple[Row, Row]]  # of the monolith, of the listings service
-    index: Sequence[Row] = ()  # what the index has otherwise than it is
-    seen: Sequence[Visit] = field(default=())  # how people see the listings of the scenario, on either side
-    apart: Collection[int] = ()  # every listing of which anything differs
+    number: int  # how many listings of private sellers the monolith has
+    missing: Mapping[str, Collection[int]]  # for each backend, the ids that only the other backend has
+    different: Sequence[tuple[Row, Row]]  # (the monolith's row, the listings service's row)
+    index: Sequence[Row] = ()  # listings whose entry in the search index is wrong
+    seen: Sequence[Visit] = field(default=())  # requests to both backends for the scenario's listings
+    apart: Collection[int] = ()  # the ids of all listings with any difference
 
     def __str__(self) -> str:
-        return f"{self.number} listings; {'; '.join(complaints(self)) or 'the same on both sides'}"
+        summary = "; ".join(complaints(self)) or "identical in both backends"
+        return f"{self.number} listings; {summary}"
 
 
-def look(system: Marketplace, among: Collection[int] | None = None) -> InStep:
-    """Both databases, the search index, and what people see of the listings that were made in this scenario.
+def look(system: Marketplace, only_ids: Collection[int] | None = None) -> InStep:
+    """Compare both databases and the search index, and request the scenario's listings from both backends.
 
-    `among`: the only listings that count in databases and index.
+    If `only_ids` is given, differences in the databases and the index count only for those listings.
     """
-    both = {side: _ALL.format(table=table, main=MAIN[side]) for side, table in TABLES.items()}
-    digests = {
-        side: {int(row["id"]): row["digest"] for row in system.stored(side, _DIGESTS.format(all=rows))}
-        for side, rows in both.items()
+
+    def is_selected(listing_id: int) -> bool:
+        return only_ids is None or listing_id in only_ids
+
+    queries = {side: _SELECT_LISTINGS.format(table=table, main=MAIN[side]) for side, table in TABLES.items()}
+    digests: dict[str, dict[int, str]] = {}
+    for side, query in queries.items():
+        digests[side] = {
+            int(row["id"]): row["digest"] for row in system.stored(side, _SELECT_DIGESTS.format(all=query))
+        }
+    monolith_ids = set(filter(is_selected, digests[MONOLITH]))
+    service_ids = set(filter(is_selected, digests[LISTINGS]))
+    differing_ids = {
+        listing_id
+        for listing_id in monolith_ids | service_ids
+        if digests[MONOLITH].get(listing_id) != digests[LISTINGS].get(listing_id)
     }
-    old, new = ({one: told[one] for one in told if among is None or one in among} for told in digests.values())
-    apart = {one for one in old.keys() | new.keys() if old.get(one) != new.get(one)}
-    other = sorted(apart & old.keys() & new.keys())[:_SHOWN]
-    found = system.stored(LISTINGS, _INDEX) if system.own.search_index else []
-    index = [row for row in found if among is None or int(row["id"]) in among]
-    rows = {
-        side: {int(row["id"]): row for row in system.stored(side, _SOME.format(all=rows), other)} if other else {}
-        for side, rows in both.items()
-    }
+
+    index_rows = system.stored(LISTINGS, _SELECT_INDEX_MISMATCHES) if system.own.search_index else []
+    index_mismatches = [row for row in index_rows if is_selected(int(row["id"]))]
+
+    detailed_ids = sorted(differing_ids & monolith_ids & service_ids)[:_MAX_DETAILED_LISTINGS]
+    rows: dict[str, dict[int, Row]] = {}
+    if detailed_ids:
+        for side, query in queries.items():
+            rows[side] = {
+                int(row["id"]): row for row in system.stored(side, _SELECT_BY_IDS.format(all=query), detailed_ids)
+            }
+
+    latest_listings = list(system.made.values())[-_MAX_VISITED_LISTINGS:]
     return InStep(
         len(digests[MONOLITH]),
-        {LISTINGS: old.keys() - new.keys(), MONOLITH: new.keys() - old.keys()},
-        [(rows[MONOLITH][one], rows[LISTINGS][one]) for one in other],
-        index,
-        [*_seen(system, list(system.made.values())[-_SEEN:])],
-        apart | {int(row["id"]) for row in index},
+        {LISTINGS: monolith_ids - service_ids, MONOLITH: service_ids - monolith_ids},
+        [(rows[MONOLITH][listing_id], rows[LISTINGS][listing_id]) for listing_id in detailed_ids],
+        index_mismatches,
+        list(_request_from_both_backends(system, latest_listings)),
+        differing_ids | {int(row["id"]) for row in index_mismatches},
     )
 
 
-def _seen(system: Marketplace, made: Sequence[Listing]) -> Iterator[Visit]:
-    """An ordinary customer sees the monolith's listings, an invited one those of the listings service."""
-    for (who,) in (system.people(ORDINARY, 1), system.people(INVITED, 1)):
-        for deed in (OPEN, SEARCH):
-            calls = [(who, who.call(deed, one)) for one in made]
-            for one, answer in zip(made, system.ask(calls), strict=True):
-                yield Visit(who, deed, one, answer)
+def _request_from_both_backends(system: Marketplace, listings: Sequence[Listing]) -> Iterator[Visit]:
+    """Open and search for each listing in both backends, and yield each request with its response.
+
+    An ordinary customer is served by the monolith, and an invited customer by the listings service.
+    """
+    for (person,) in (system.people(ORDINARY, 1), system.people(INVITED, 1)):
+        for operation in (OPEN, SEARCH):
+            requests = [(person, person.call(operation, listing)) for listing in listings]
+            for listing, response in zip(listings, system.ask(requests), strict=True):
+                yield Visit(person, operation, listing, response)
 
 
-def complaints(both: InStep) -> list[str]:
-    """What is wrong, each with its cause."""
-    found = [
-        f"what is published in the {other} does not arrive in the {side}: {_some(both.missing[side])}"
-        for side, other in ((LISTINGS, MONOLITH), (MONOLITH, LISTINGS))
-        if both.missing[side]
-    ]
-    for old, new in both.different:
-        told = "; ".join(differences(old, new, list(old)))
-        found.append(f"{_cause(old, new)}: listing {old['id']} in the {LISTINGS}: {told}")
-    for kind, cause in _INDEXED.items():
-        if wrong := [int(row["id"]) for row in both.index if (row["found"], row["for_sale"]) == kind]:
-            found.append(f"{cause}: {_some(wrong)}")
-    return found + [text for one in both.seen for text in _wrongly_seen(one)]
+def complaints(comparison: InStep) -> list[str]:
+    """Return a message for each inconsistency between the two backends, starting with its likely cause."""
+    problems: list[str] = []
+    for target, source in ((LISTINGS, MONOLITH), (MONOLITH, LISTINGS)):
+        if missing_ids := comparison.missing[target]:
+            problems.append(
+                f"listings published in the {source} did not reach the {target}: {_summarise_ids(missing_ids)}"
+            )
+    for monolith_row, service_row in comparison.different:
+        details = "; ".join(differences(monolith_row, service_row, list(monolith_row)))
+        cause = _classify_difference(monolith_row, service_row)
+        problems.append(f"{cause}: listing {monolith_row['id']} in the {LISTINGS}: {details}")
+    for state, cause in _INDEX_PROBLEMS.items():
+        listing_ids = [int(row["id"]) for row in comparison.index if (row["found"], row["for_sale"]) == state]
+        if listing_ids:
+            problems.append(f"{cause}: {_summarise_ids(listing_ids)}")
+    for visit in comparison.seen:
+        problems.extend(_visibility_problems(visit))
+    return problems
 
 
-def _cause(old: Row, new: Row) -> str:
-    if old["version"] != new["version"]:
-        return "a changed listing kept its old content on the other side"
-    if plain(old["price"]) != plain(new["price"]):
+def _classify_difference(monolith_row: Row, service_row: Row) -> str:
+    """Return a message that says in which way two copies of a listing differ."""
+    if monolith_row["version"] != service_row["version"]:
+        return "a change to a listing was not copied to the other backend"
+    if plain(monolith_row["price"]) != plain(service_row["price"]):
         return f"prices differ between the {MONOLITH} and the {LISTINGS}"
-    if old["pictures"] != new["pictures"]:
+    if monolith_row["pictures"] != service_row["pictures"]:
         return OTHER_PICTURES
-    return "a listing was copied with another content"
+    return "the copy of a listing differs from the original"
 
 
-def _wrongly_seen(visit: Visit) -> list[str]:
-    """A removed listing is missing, and nothing finds it; every other one is shown as it is, and is there once."""
+def _visibility_problems(visit: Visit) -> list[str]:
+    """Return a message for each way in which a response does not show a listing as expected.
+
+    A removed listing must return 404 and be absent from searches. Any other must appear once, with the right content.
+    """
     if HELPED in visit.answer.headers:
-        return [f"the {MONOLITH} had to answer for the {LISTINGS}"]
-    if [one.get("title") for one in shown(visit.answer)].count(visit.listing.title) > 1:
-        return [f"one act of publishing created two listings: {visit.listing.title}"]
+        return [f"the {MONOLITH} had to respond in place of the {LISTINGS}"]
+    titles = [listing.get("title") for listing in shown(visit.answer)]
+    if titles.count(visit.listing.title) > 1:
+        return [f"publishing a listing once created a duplicate: {visit.listing.title}"]
     if not visit.listing.removed:
-        return [f"a customer of the {visit.side} sees something else: {text}" for text in visit.wrong()]
-    still = not visit.wrong() if visit.deed == SEARCH else visit.answer.status != 404
-    return [f"a removed listing is still there for customers of the {visit.side}: {visit.listing.id}"] if still else []
+        return [f"a customer got a wrong response from the {visit.side}: {problem}" for problem in visit.wrong()]
+    still_visible = not visit.wrong() if visit.deed == SEARCH else visit.answer.status != 404
+    if still_visible:
+        return [f"a removed listing is still there for customers of the {visit.side}: {visit.listing.id}"]
+    return []
 
 
-def _some(numbers: Collection[int]) -> str:
-    return f"{len(numbers)} listings, such as {min(numbers)}"
+def _summarise_ids(listing_ids: Collection[int]) -> str:
+    """Return the number of listings and an example, such as "2 listings, such as id 5"."""
+    return f"{len(listing_ids)} listings, such as id {min(listing_ids)}"
 
 
 def are_the_same() -> ComplaintMatcher[InStep]:
-    """Matches two sides with the same listings, all of which can be found; none is not enough."""
+    """Match if both backends hold the same listings, at least one, and searches find them."""
     return without_complaints(
-        "the same listings on both sides", lambda both: complaints(both) if both.number else ["there is no listing"]
+        "the same listings in both backends",
+        lambda comparison: complaints(comparison) if comparison.number else ["the monolith has no listings to compare"],
     )
 
 
-def demand_nothing_copied(world: World, span: float) -> None:
-    """Raises Broken when a listing of this scenario turns up in the listings service within so many seconds.
+def demand_nothing_copied(world: World, duration_s: float) -> None:
+    """Raise Broken if one of the scenario's listings reaches the listings service within `duration_s` seconds.
 
-    Raises Unknown when it has published none.
+    Raises Unknown if the scenario has published no listing.
     """
     demand_open(world.installation.profile, "copier")
     system = market_of(world)
     if not system.made:
-        raise Unknown("nobody has published a listing that could have been copied")
-    nothing: ComplaintMatcher[Sequence[Row]] = without_complaints(
+        raise Unknown("no listing was published, so none could be copied; publish one in an earlier step")
+    nothing_copied: ComplaintMatcher[Sequence[Row]] = without_complaints(
         "no new listing in the listings service",
-        lambda rows: [f"listing {row['id']} has left the monolith" for row in rows],
+        lambda rows: [f"listing {row['id']} was copied to the listings service" for row in rows],
     )
-    reason = "Listings are copied although the roll-out is switched off"
-    ask = "SELECT id FROM listings WHERE id = ANY(%s)"
-    throughout(lambda _: system.stored(LISTINGS, ask, list(system.made)), nothing, span, reason, every=1.0)
+    headline = "Listings were copied to the listings service although the rollout is switched off"
+    query = "SELECT id FROM listings WHERE id = ANY(%s)"
+    throughout(
+        lambda _: system.stored(LISTINGS, query, list(system.made)), nothing_copied, duration_s, headline, every=1.0
+    )
 
 
 def demand_same(world: World, limit: float, *, after_failure: bool = False) -> None:
-    """Raises Broken unless both sides hold the same listings in time; the time may begin with the end of a failure.
+    """Raise Broken unless both backends hold the same listings within `limit` seconds.
 
-    What others change meanwhile has its own time, and does not count.
+    With `after_failure`, the time starts when the scenario's faults end. Listings that other users change during the
+    wait are ignored, because they have had less time to replicate.
     """
     if after_failure:
         ScenarioFaults(world).wait_for_end()
-    reason = f"{MONOLITH.capitalize()} and {LISTINGS} do not hold the same listings"
-    reason = f"{reason}: changes made during the outage were never copied" if after_failure else reason
-    among: Collection[int] | None = None
+    headline = f"The {MONOLITH} and the {LISTINGS} do not hold the same listings"
+    if after_failure:
+        headline += ": changes made during the outage were never copied"
+    initially_differing_ids: Collection[int] | None = None
 
-    def still(_: Deadline) -> InStep:
-        nonlocal among
-        seen = look(market_of(world), among)
-        among = seen.apart if among is None else among
-        return seen
+    def compare(_: Deadline) -> InStep:
+        nonlocal initially_differing_ids
+        comparison = look(market_of(world), initially_differing_ids)
+        if initially_differing_ids is None:
+            initially_differing_ids = comparison.apart
+        return comparison
 
-    world.eventually(still, are_the_same(), limit, reason)
+    world.eventually(compare, are_the_same(), limit, headline)

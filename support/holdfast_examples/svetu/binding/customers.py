@@ -1,4 +1,4 @@
-"""The marketplace's customers: they look at listings, change them and publish new ones while something breaks."""
+"""Background traffic for the marketplace: customers open, search for, change and publish listings during a fault."""
 
 from __future__ import annotations
 
@@ -37,114 +37,178 @@ from holdfast_examples.svetu.binding.api import (
 )
 from holdfast_examples.svetu.binding.market import LISTINGS_LEFT, Marketplace, Person
 
-_NEW, _LEADING, _BESIDE = "publications", "invited-open", "ordinary-open"
-_NEW_RATE = 5.0  # publications a second, beside the other requests
-# Before and after a fault: pages of four seconds, and somewhat fewer publications than come meanwhile.
-_NEEDED, _NEW_NEEDED = 80, 15
-_TITLES = {_NEW: "new listings", _LEADING: "pages from the listings service", _BESIDE: "pages from the monolith"}
-_STRICT = "using both sides of the marketplace"
-# Requests a second of each group of customers, as many as the promises name: 50 around a failure, 40 as a load.
+_PUBLISH_PROBE = "publications"
+_SERVICE_PROBE = "invited-open"
+_MONOLITH_PROBE = "ordinary-open"
+_PUBLISH_RATE = 5.0  # new listings per second, on top of the other requests
+# The successes needed before and after a fault: four seconds of reads, and a little under four seconds of writes.
+_MIN_READS = 80
+_MIN_WRITES = 15
+_PROBE_TITLES = {
+    _PUBLISH_PROBE: "new listings",
+    _SERVICE_PROBE: "pages from the listings service",
+    _MONOLITH_PROBE: "pages from the monolith",
+}
+_STRICT_ACTIVITY = "using both sides of the marketplace"
+# Requests per second, by activity, customer group and operation. The totals are those that the promises name:
+# 50 during a fault, and 40 in a load test.
 DOING: Mapping[str, Mapping[str, Mapping[str, float]]] = {
     "using the marketplace": {"invited": {OPEN: 20, SEARCH: 2.5, CHANGE: 2.5}, "ordinary": {OPEN: 20, SEARCH: 5}},
-    _STRICT: {"invited": {OPEN: 15, SEARCH: 5}, "ordinary": {OPEN: 15, SEARCH: 5}},
+    _STRICT_ACTIVITY: {"invited": {OPEN: 15, SEARCH: 5}, "ordinary": {OPEN: 15, SEARCH: 5}},
 }
-_SIDES = {"invited": "microservice", "ordinary": "monolith"}  # who is to answer them at a roll-out of 0 %
-# What surely was not published; any other failure leaves it open.
-_REFUSED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "error.code", "temporarily_unavailable"))
-_WRITTEN = "SELECT id, title, description FROM marketplace_listings WHERE description LIKE %s AND NOT is_deleted"
+_EXPECTED_BACKENDS = {"invited": "microservice", "ordinary": "monolith"}  # at a rollout of 0 %
+# These responses guarantee that nothing was published. After any other failure, the outcome is unknown.
+_DEFINITE_REJECTIONS = (ResponsePattern(400, 499), ResponsePattern(503, 503, "error.code", "temporarily_unavailable"))
+_SELECT_PUBLISHED = (
+    "SELECT id, title, description FROM marketplace_listings WHERE description LIKE %s AND NOT is_deleted"
+)
 
 
 @dataclass(slots=True)
 class Customers(Traffic):
-    """Traffic of people who are served by either side; an attempt fails, too, that the other side has answered."""
+    """Traffic to both backends. The probes also record a failure if the wrong backend serves a request."""
 
     system: Marketplace = field(kw_only=True)
-    strict: bool = False  # whether these count as turned away
+    strict: bool = False  # whether a response from the wrong backend counts as an error for the customer
 
     @property
     def writers(self) -> Sequence[str]:
-        """See Traffic."""
-        return (_NEW,)
+        """The names of the probes that write data: only the one that publishes listings."""
+        return (_PUBLISH_PROBE,)
 
     def listed(self) -> Iterable[StoredRow] | None:
-        """See Traffic: what they have published, as the monolith has it, to which everything is copied."""
-        notes = [(read_note(str(row["description"])), str(row["title"])) for row in self.rows()]
-        return [row_of_table(one.ledger, one.client, one.seq, title, one.checksum) for one, title in notes if one]
+        """Read back the listings that this traffic published. They come from the monolith, which gets a
+        copy of all.
+        """
+        stored_rows: list[StoredRow] = []
+        for row in self.rows():
+            if note := read_note(str(row["description"])):
+                stored_rows.append(row_of_table(note.ledger, note.client, note.seq, str(row["title"]), note.checksum))
+        return stored_rows
 
     def rows(self) -> Sequence[Row]:
-        """The same as it is stored; nothing where the table itself is gone. Raises SqlError."""
-        there = self.system.stored(MONOLITH, "SELECT 1 WHERE to_regclass('marketplace_listings') IS NOT NULL")
-        return self.system.stored(MONOLITH, _WRITTEN, f"lg:{self.ledger}:%") if there else []
+        """Return the monolith's database rows for the listings that this traffic published.
+
+        The result is empty if the table itself is gone. Raises SqlError if a query fails.
+        """
+        table_exists = self.system.stored(MONOLITH, "SELECT 1 WHERE to_regclass('marketplace_listings') IS NOT NULL")
+        return self.system.stored(MONOLITH, _SELECT_PUBLISHED, f"lg:{self.ledger}:%") if table_exists else []
 
     def noticed(self, attempt: Attempt) -> Attempt:
-        """See Traffic."""
+        """Return the attempt as a customer sees it: unless `strict` is set, a response from either backend is fine."""
         return replace(attempt, outcome="ok", error="") if SIDE in attempt.error and not self.strict else attempt
 
     def explain(self, told: Collection[str]) -> Sequence[str]:
-        """See Traffic."""
-        helped = ["the monolith had to answer for the listings service"] if any(SIDE in one for one in told) else []
-        refused = any("temporarily_unavailable" in one for one in told)
-        errors = ["customers get errors instead of the monolith's answer"] if refused else []
-        return [*self.system.damage(), *self.system.unserved(), *helped, *errors] if told else []
+        """Return the likely causes of the error messages, `told`, that customers received."""
+        if not told:
+            return []
+        causes = [*self.system.damage(), *self.system.unserved()]
+        if any(SIDE in error for error in told):
+            causes.append("the monolith had to respond in place of the listings service")
+        if any("temporarily_unavailable" in error for error in told):
+            causes.append("customers got errors instead of a fallback response from the monolith")
+        return causes
 
 
-def come(system: Marketplace, doing: str) -> Customers:
-    """Half of them are invited, half ordinary; each group is judged alone. An invited seller publishes beside them."""
+def come(system: Marketplace, activity: str) -> Customers:
+    """Start the background traffic for an activity in `DOING`, and register the clean-up of its listings.
+
+    Half of the requests come from invited customers and half from ordinary ones, and each group gets its own verdict.
+    In addition, an invited seller keeps publishing listings.
+    """
     demand_open(system.profile, "side_headers", "copier")
-    people, base = {whose: system.people(whose, 1)[0] for whose in _SIDES}, system.door.base
-    one, ledger, seller = system.settled_listing(people["invited"]), new_ledger(system), people["invited"]
+    people = {group: system.people(group, 1)[0] for group in _EXPECTED_BACKENDS}
+    base_url = system.door.base
+    seller = people["invited"]
+    listing = system.settled_listing(seller)
+    ledger = new_ledger(system)
+
     probes: list[HttpProbe | WriteProbe] = []
-    for whose, rates in DOING[doing].items():
-        for deed, rate in rates.items():
-            call, words = OVER_HTTP[deed](one), "" if deed == CHANGE else one.title
-            asked = ([base + call.path], _headers(system, people[whose]), call.method, call.body)
+    for group, rates in DOING[activity].items():
+        for operation, rate in rates.items():
+            request = OVER_HTTP[operation](listing)
             probes.append(
-                HttpProbe(f"{whose}-{deed}", rate, *asked, expect_words=words, expect_headers={SIDE: _SIDES[whose]})
+                HttpProbe(
+                    f"{group}-{operation}",
+                    rate,
+                    [base_url + request.path],
+                    _request_headers(system, people[group]),
+                    request.method,
+                    request.body,
+                    expect_words="" if operation == CHANGE else listing.title,
+                    expect_headers={SIDE: _EXPECTED_BACKENDS[group]},
+                )
             )
-    groups, title = {probe.name: probe.name.partition("-")[0] for probe in probes}, f"{TITLE} {{seq}}"
-    call = OVER_HTTP[PUBLISH](Listing(0, title, PRICE, seller.number, "{note}"))
-    new = ([base + call.path], _headers(system, seller), call.body, {"id": "id"}, ledger)
-    probes.append(WriteProbe(_NEW, _NEW_RATE, *new, written_facts={"title": title}, rejected=_REFUSED))
-    share = system.left_data.expect(LISTINGS_LEFT, counted=False)
+    groups = {probe.name: probe.name.partition("-")[0] for probe in probes}
+
+    title = f"{TITLE} {{seq}}"
+    request = OVER_HTTP[PUBLISH](Listing(0, title, PRICE, seller.number, "{note}"))
+    probes.append(
+        WriteProbe(
+            _PUBLISH_PROBE,
+            _PUBLISH_RATE,
+            [base_url + request.path],
+            _request_headers(system, seller),
+            request.body,
+            {"id": "id"},
+            ledger,
+            written_facts={"title": title},
+            rejected=_DEFINITE_REJECTIONS,
+        )
+    )
+    tracked_listings = system.left_data.expect(LISTINGS_LEFT, counted=False)
     run = system.observer.start(ProbePlan(probes, LONGEST_S))
     spec = TrafficSpec(
-        peer_probes=[_BESIDE], min_successes=_NEEDED, min_writes=_NEW_NEEDED, titles=_TITLES, groups=groups
+        peer_probes=[_MONOLITH_PROBE],
+        min_successes=_MIN_READS,
+        min_writes=_MIN_WRITES,
+        titles=_PROBE_TITLES,
+        groups=groups,
     )
-    customers = Customers(run, ledger, _LEADING, specification=spec, system=system, strict=doing == _STRICT)
+    customers = Customers(
+        run, ledger, _SERVICE_PROBE, specification=spec, system=system, strict=activity == _STRICT_ACTIVITY
+    )
 
     def remove_listings() -> None:
-        _remove(customers, seller)
-        share.stays(0)
+        _remove_published_listings(customers, seller)
+        tracked_listings.stays(0)
 
-    system.clean_up("remove what the seller has published", remove_listings)
+    system.clean_up("remove the listings that the test seller published", remove_listings)
     return customers
 
 
-def _headers(system: Marketplace, who: Person) -> Mapping[str, str]:
-    return {"Host": system.website.host, "Authorization": f"Bearer {system.sign_in(who)}"}
+def _request_headers(system: Marketplace, person: Person) -> Mapping[str, str]:
+    """Return the Host and Authorization headers for this person's requests."""
+    return {"Host": system.website.host, "Authorization": f"Bearer {system.sign_in(person)}"}
 
 
-def _remove(customers: Customers, seller: Person) -> None:
-    """What was confirmed and may not be copied yet, and what is stored although nobody was told."""
-    stored = customers.rows()
-    numbers = {int(row["id"]) for row in stored} | {int(one.facts["id"]) for one in customers.attempts(_NEW) if one.ok}
-    customers.system.remove([(seller, Listing(one, "", PRICE, seller.number)) for one in numbers])
+def _remove_published_listings(customers: Customers, seller: Person) -> None:
+    """Delete every listing that the traffic published.
+
+    That includes confirmed listings that have not reached the monolith yet, and stored ones that were never confirmed.
+    """
+    stored_ids = {int(row["id"]) for row in customers.rows()}
+    confirmed_ids = {int(attempt.facts["id"]) for attempt in customers.attempts(_PUBLISH_PROBE) if attempt.ok}
+    listings = [Listing(listing_id, "", PRICE, seller.number) for listing_id in stored_ids | confirmed_ids]
+    customers.system.remove([(seller, listing) for listing in listings])
 
 
 def since_fault(incident: Incident) -> Sequence[Attempt]:
-    """What those got who asked for a listing that exists; ends them."""
+    """Stop the traffic, and return its requests for an existing listing that ended after the fault began."""
     incident.stop_all()
-    return [
-        one for one in incident.traffic.attempts(*incident.traffic.specification.groups) if one.end >= incident.fault
-    ]
+    attempts = incident.traffic.attempts(*incident.traffic.specification.groups)
+    return [attempt for attempt in attempts if attempt.end >= incident.fault]
 
 
 def deny_no_listing() -> ComplaintMatcher[Sequence[Attempt]]:
-    """Matches when nobody was told that it does not exist, or was shown a page without it."""
+    """Match if no request for an existing listing got a 404, or a page that lacks the listing."""
 
     def complaints(attempts: Sequence[Attempt]) -> list[str]:
-        denied = [one for one in attempts if one.status == 404 or "a page without" in one.error]
-        told = [f"an outage looked like a missing listing to {len(denied)} customers"] if denied else []
-        return told if attempts else ["nobody asked"]
+        if not attempts:
+            return ["no requests were recorded after the fault"]
+        not_found = [attempt for attempt in attempts if attempt.status == 404 or "a page without" in attempt.error]
+        if not_found:
+            return [f"{len(not_found)} requests for an existing listing got a 404 or a page that lacks it"]
+        return []
 
-    return without_complaints("the listing, or an error, for everybody", complaints)
+    return without_complaints("either the listing or an error in every response", complaints)

@@ -25,46 +25,55 @@ if TYPE_CHECKING:  # the observer is a higher layer
 
 
 class GrpcService:
-    """One service at one address, asked by the observer inside the cluster; a new connection for each call.
+    """A client for one gRPC service. The observer makes each call from inside the cluster, on a new connection.
 
-    `descriptions` is a file that `protoc --descriptor_set_out` has made of the service's .proto. The path of a call is
-    the name of a method, its headers are metadata, and those that came back are the headers of the answer.
-    `package`: where the server has the same service under another one.
+    `descriptor_set` is the file that `protoc --descriptor_set_out` generates from the service's .proto. A request's
+    path is the method name, and the headers of requests and responses are gRPC metadata. Pass `package` if the server
+    offers the same service under another protobuf package.
     """
 
     def __init__(
-        self, observer: Observer, base: str, descriptions: Path, name: str, run: str, package: str = ""
+        self, observer: Observer, base_url: str, descriptor_set: Path, service_name: str, run_id: str, package: str = ""
     ) -> None:
-        self._observer, self._run = observer, run
-        self._base = f"{base}/{package}.{name.rpartition('.')[2]}/" if package else f"{base}/{name}/"
+        self._observer, self._run_id = observer, run_id
+        served_name = service_name
+        if package:
+            _, _, short_name = service_name.rpartition(".")
+            served_name = f"{package}.{short_name}"
+        self._base = f"{base_url}/{served_name}/"
         pool = DescriptorPool()
-        for file in FileDescriptorSet.FromString(descriptions.read_bytes()).file:
+        for file in FileDescriptorSet.FromString(descriptor_set.read_bytes()).file:
             pool.Add(file)
-        self._methods = pool.FindServiceByName(name).methods_by_name
+        self._methods = pool.FindServiceByName(service_name).methods_by_name
 
     def ask(self, call: HttpRequest, within: float = 5.0) -> HttpResponse:
-        """One request; a network error is an answer with status 0."""
+        """Send one call, with a timeout of `within` seconds. A network error gives a response with status 0."""
         return self.send_all([call], 1, within)[0]
 
     def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0, within: float = 5.0) -> list[HttpResponse]:
-        """Several calls, so many at the same time, or all of them."""
-        complete = [call.with_ids(self._run) for call in calls]
-        packed = [replace(call, body=self._packed(call)) for call in complete]
-        came = self._observer.ask_grpc(self._base, packed, at_once or len(packed), within)
-        return [self._answer(call, one) for call, one in zip(complete, came, strict=True)]
+        """Send the calls, `at_once` at a time (0 means all together), and return their responses in order."""
+        calls_with_ids = [call.with_ids(self._run_id) for call in calls]
+        encoded_calls = [replace(call, body=self._encode_body(call)) for call in calls_with_ids]
+        raw_responses = self._observer.ask_grpc(self._base, encoded_calls, at_once or len(encoded_calls), within)
+        return [
+            self._decode_response(call, raw_response)
+            for call, raw_response in zip(calls_with_ids, raw_responses, strict=True)
+        ]
 
-    def _packed(self, call: HttpRequest) -> str:
+    def _encode_body(self, call: HttpRequest) -> str:
+        """Serialise the call's JSON body as a protobuf message, and return it in base64."""
         message = ParseDict(call.body, GetMessageClass(self._methods[call.path].input_type)())
         return base64.b64encode(message.SerializeToString()).decode()
 
-    def _answer(self, call: HttpRequest, came: HttpAnswer) -> HttpResponse:
-        text = came.text
-        if came.status == 200:  # the only status of a message
+    def _decode_response(self, call: HttpRequest, raw: HttpAnswer) -> HttpResponse:
+        """Convert the observer's base64 protobuf response into an HttpResponse with a JSON body."""
+        text = raw.text
+        if raw.status == 200:  # only a successful call carries a message
             message = GetMessageClass(self._methods[call.path].output_type).FromString(base64.b64decode(text))
-            told = MessageToDict(message, preserving_proto_field_name=True, always_print_fields_with_no_presence=True)
-            text = json.dumps(told)
-        sent = call.headers.get("X-Request-ID", "")
-        return HttpResponse("gRPC", call.path, came.status, text, came.headers, came.duration, came.error, sent)
+            fields = MessageToDict(message, preserving_proto_field_name=True, always_print_fields_with_no_presence=True)
+            text = json.dumps(fields)
+        request_id = call.headers.get("X-Request-ID", "")
+        return HttpResponse("gRPC", call.path, raw.status, text, raw.headers, raw.duration, raw.error, request_id)
 
 
 def health_problem(system: Installation, address: str, within: float, service: str = "") -> str:

@@ -8,7 +8,7 @@ from holdfast_examples.svetu.binding.market import Marketplace
 
 
 class Svetu(Marketplace):
-    """Adds the hooks whose modules themselves use `Marketplace`, so that imports run one way."""
+    """The marketplace with its customer traffic. It is a subclass to avoid an import cycle with `customers`."""
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""

@@ -1,4 +1,4 @@
-"""One scenario's view of the marketplace: its two sides, its people, and the listings that they have published."""
+"""The marketplace during one scenario: its two backends, its test users, and the listings that they have published."""
 
 from __future__ import annotations
 
@@ -41,19 +41,20 @@ from holdfast_examples.svetu.binding.settings import Own
 
 DATABASES = {MONOLITH: "monolith database", LISTINGS: "listings database"}
 TABLES = {MONOLITH: "marketplace_listings", LISTINGS: "listings"}
-MAIN = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # what each side calls the mark of the main picture
-# Kinds of people.
+MAIN = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # the column that marks a listing's main picture
+# Kinds of users. A "similar" user's id resembles that of an invited (canary) customer. A "direct" user calls the
+# listings service without the monolith.
 ORDINARY, INVITED, STAFF, SIMILAR, DIRECT = "ordinary", "invited", "staff", "similar", "direct"
 VISITOR, MIXED = "visitor", "mixed"
 SWITCH = "USE_MARKETPLACE_MICROSERVICE"
-BREAKER = "marketplace_circuit_breaker_state"  # a figure of each instance of the monolith; 0: closed
-_STAFF = 900_000  # numbers of staff begin above those of all customers
-_AT_ONCE = 8  # requests at the same time where nobody waits for them
-_COPIED_S = 5.0  # seconds in which either side is promised to have what the other one has
-_RECENT_S = 120  # seconds of log that are read: the requests of a scenario are younger
-_SIGNED_IN = timedelta(hours=2)  # longer than any scenario
-# Not what scenarios have published beside this one: they will change and remove it.
-_FOR_SALE = """
+BREAKER = "marketplace_circuit_breaker_state"  # a metric of each monolith pod; 0 means closed
+_FIRST_STAFF_ID = 900_000  # higher than any customer's id
+_CLEANUP_CONCURRENCY = 8
+_REPLICATION_TIMEOUT_S = 5.0  # the promised time for a change to reach the other backend
+_LOG_WINDOW_S = 120  # long enough to cover a scenario's requests
+_TOKEN_LIFETIME = timedelta(hours=2)  # longer than any scenario
+# Leaves out test listings, because the scenarios that run in parallel will change and remove theirs.
+_SELECT_FOR_SALE = """
 SELECT id, title, price, user_id, description, storefront_id,
   (SELECT array_agg(url ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS pictures,
   (SELECT array_agg({main} ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS main
@@ -61,31 +62,36 @@ FROM {table} l
 WHERE (storefront_id IS NOT NULL) = %s AND status = 'active' AND NOT is_deleted AND title NOT LIKE %s
   AND (NOT %s OR EXISTS (SELECT FROM listing_images WHERE listing_id = l.id)) ORDER BY id LIMIT 100
 """
-# By title and description the suite's own, and older than any scenario lasts. Customers write a mark of their ledger.
-_LEFT = """
+# Selects listings that have holdfast's title and description, and are too old to belong to a running scenario.
+# The background traffic writes a description that starts with "lg:".
+_SELECT_ABANDONED = """
 SELECT id, user_id FROM marketplace_listings WHERE NOT is_deleted AND title LIKE %s
   AND (description = %s OR starts_with(description, 'lg:')) AND created_at < now() - make_interval(secs => %s)
 """
 LISTINGS_LEFT = Leftover(
-    "the marketplace", "listings", TITLE, "Delete them; with a copier, a later run does once they are 15 minutes old."
+    "the marketplace",
+    "listings",
+    TITLE,
+    "Delete them. If `own.copier` is true, a later run deletes those that are over 15 minutes old.",
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Person:
-    """Somebody at the marketplace, by the number of the account; 0 is a visitor, who is not signed in."""
+    """A test user of the marketplace. User id 0 is a visitor who is not signed in."""
 
     number: int
     staff: bool = False
     direct: bool = False  # calls the listings service without the monolith
 
-    def call(self, deed: str, listing: Listing) -> HttpRequest:
-        """How this one asks for something."""
-        return (api.OVER_GRPC if self.direct else api.OVER_HTTP)[deed](listing)
+    def call(self, operation: str, listing: Listing) -> HttpRequest:
+        """Build this user's request for an operation on a listing: gRPC for a direct caller, and otherwise HTTP."""
+        builders = api.OVER_GRPC if self.direct else api.OVER_HTTP
+        return builders[operation](listing)
 
 
 class Marketplace(Installation):
-    """The system under test as one scenario uses it."""
+    """The marketplace under test, with its clients and the test data of one scenario."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     version_setting = "SERVICE_VERSION"
@@ -94,211 +100,250 @@ class Marketplace(Installation):
         super().__init__(world)
         listings = self.profile.workloads.get(LISTINGS)
         self.grpc_port = listings.grpc if listings else 0
-        if listings and not self.own.grpc_health:  # the general checks ask grpc.health.v1 wherever `grpc` is set
-            by_page = listings.model_copy(update={"grpc": 0, "health_port": listings.health_port or listings.port})
-            self.profile = self.profile.model_copy(update={"workloads": {**self.profile.workloads, LISTINGS: by_page}})
-        self.published: dict[Person, Listing] = {}  # the latest of each, as it must be now
-        self.made: dict[int, Listing] = {}  # all of them
-        self.settings: dict[str, str] = {}  # of the monolith, as far as this scenario has changed them
-        # Which instance of the monolith everybody asks, counted from 0: each has a circuit breaker of its own.
+        if listings and not self.own.grpc_health:  # the shared checks call grpc.health.v1 if `grpc` is set
+            http_only = listings.model_copy(update={"grpc": 0, "health_port": listings.health_port or listings.port})
+            self.profile = self.profile.model_copy(
+                update={"workloads": {**self.profile.workloads, LISTINGS: http_only}}
+            )
+        self.published: dict[Person, Listing] = {}  # each seller's latest listing, in its expected state
+        self.made: dict[int, Listing] = {}  # all of the scenario's listings, by id
+        self.settings: dict[str, str] = {}  # the monolith's settings that this scenario has overridden
+        # If set, the index of the monolith pod that gets all requests. Each pod has its own circuit breaker.
         self.only_at: int | None = None
-        self._eventually, self._sign_ins, self._sellers = world.eventually, dict[Person, str](), dict[int, Person]()
+        self._eventually = world.eventually
+        self._tokens: dict[Person, str] = {}
+        self._sellers: dict[int, Person] = {}
 
     def people(self, kind: str, number: int) -> list[Person]:
-        """So many people of a kind; the same ones each time, and one of them several times when there are too few."""
+        """Return `number` test users of a kind, always the same ones. Users repeat if the kind has too few."""
         if kind == MIXED:
-            each = [self.people(one, number) for one in (INVITED, STAFF, ORDINARY)]
-            return [each[one % len(each)][one // len(each)] for one in range(number)]
-        invited = self.own.invited
-        ordinary = [one for one in range(1, 1001 + len(invited)) if one not in invited]
-        known = {
-            INVITED: [Person(one) for one in invited],
-            STAFF: [Person(_STAFF + one, staff=True) for one in range(number)],
-            SIMILAR: [Person(int(f"1{one}")) for one in invited],
+            groups = [self.people(group, number) for group in (INVITED, STAFF, ORDINARY)]
+            return [groups[index % len(groups)][index // len(groups)] for index in range(number)]
+        invited_ids = self.own.invited
+        ordinary_ids = [user_id for user_id in range(1, 1001 + len(invited_ids)) if user_id not in invited_ids]
+        users_by_kind = {
+            INVITED: [Person(user_id) for user_id in invited_ids],
+            STAFF: [Person(_FIRST_STAFF_ID + index, staff=True) for index in range(number)],
+            SIMILAR: [Person(int(f"1{user_id}")) for user_id in invited_ids],
             VISITOR: [Person(0)],
-            DIRECT: [Person(one, direct=True) for one in ordinary],
-        }.get(kind) or [Person(one) for one in ordinary]
-        return [known[one % len(known)] for one in range(number)]
+            DIRECT: [Person(user_id, direct=True) for user_id in ordinary_ids],
+        }
+        users = users_by_kind.get(kind) or [Person(user_id) for user_id in ordinary_ids]
+        return [users[index % len(users)] for index in range(number)]
 
-    def keep(self, who: Person, listing: Listing) -> None:
-        """Somebody's latest listing as it must be now; it is removed after the scenario."""
+    def keep(self, seller: Person, listing: Listing) -> None:
+        """Record the expected state of a seller's latest listing, and have it deleted after the scenario."""
         if not self.made:
-            self.left_data.removed_by("remove what customers have published", self._remove_made, LISTINGS_LEFT)
-        self.published[who] = self.made[listing.id] = listing
-        self._sellers[listing.id] = who
+            self.left_data.removed_by("remove the test listings", self._remove_test_listings, LISTINGS_LEFT)
+        self.published[seller] = self.made[listing.id] = listing
+        self._sellers[listing.id] = seller
 
-    def _remove_made(self) -> None:
-        """Also what runs have left that were killed."""
-        self.remove([(self._sellers[one.id], one) for one in self.made.values() if not one.removed])
-        left = self.stored(MONOLITH, _LEFT, f"{TITLE} %", DESCRIPTION, LONGEST_S) if self.own.copier else []
-        self.remove([(Person(row["user_id"]), Listing(row["id"], "", Decimal(0), row["user_id"])) for row in left])
+    def _remove_test_listings(self) -> None:
+        """Delete this scenario's listings, and any that killed runs have left behind."""
+        self.remove([(self._sellers[listing.id], listing) for listing in self.made.values() if not listing.removed])
+        abandoned = (
+            self.stored(MONOLITH, _SELECT_ABANDONED, f"{TITLE} %", DESCRIPTION, LONGEST_S) if self.own.copier else []
+        )
+        self.remove([(Person(row["user_id"]), Listing(row["id"], "", Decimal(0), row["user_id"])) for row in abandoned])
         if self.own.copier:
             self.left_data.swept(LISTINGS_LEFT.what, LONGEST_S)
 
-    def publish(self, who: Person, one: Listing) -> Listing:
-        """The same listing with its number. Raises Broken when it is not confirmed."""
-        (answer,) = self.ask([(who, who.call(PUBLISH, one))])
-        expect(answer, answered(200, 201), "A listing was not published, and nothing was broken on purpose")
-        self.keep(who, one := replace(one, id=int(api.shown(answer)[0]["id"])))
-        return one
+    def publish(self, seller: Person, listing: Listing) -> Listing:
+        """Publish a listing, and return it with its new id. Raises Broken if the request fails."""
+        (response,) = self.ask([(seller, seller.call(PUBLISH, listing))])
+        expect(response, answered(200, 201), "A listing could not be published while preparing the test")
+        published = replace(listing, id=int(api.shown(response)[0]["id"]))
+        self.keep(seller, published)
+        return published
 
-    def settled_listing(self, who: Person) -> Listing:
-        """A new listing that both sides know, and the search, too. Raises Broken when one of them does not get it.
+    def settled_listing(self, seller: Person) -> Listing:
+        """Publish a new listing, and return it once it is in both databases and in the search index.
 
-        Without a copier, only the side of its seller knows it.
+        Raises Broken if it does not arrive in time. Without a copier, it is only in the backend that serves the seller.
         """
-        one = self.publish(who, api.new_listing(who.number))
-        places = [(side, f"{table} WHERE id") for side, table in TABLES.items() if self.own.copier]
-        searched = [(LISTINGS, "search_documents WHERE listing_id")] if self.own.search_index else []
-        for side, place in [*places, *searched]:
-            whence = MONOLITH if side == LISTINGS else LISTINGS
-            reason = f"What is published in the {whence} does not arrive in the {side}, or cannot be found there"
-            look = partial(self._number_of, side, f"SELECT 1 FROM {place} = {one.id}")  # noqa: S608
-            self._eventually(look, equal_to(1), _COPIED_S, reason)
-        return one
+        listing = self.publish(seller, api.new_listing(seller.number))
+        locations: list[tuple[str, str, str]] = []
+        if self.own.copier:
+            locations.extend((side, table, "id") for side, table in TABLES.items())
+        if self.own.search_index:
+            locations.append((LISTINGS, "search_documents", "listing_id"))
+        for side, table, column in locations:
+            source = MONOLITH if side == LISTINGS else LISTINGS
+            headline = f"Listings published in the {source} did not reach the {side}, or cannot be found there"
+            query = f"SELECT 1 FROM {table} WHERE {column} = {listing.id}"  # noqa: S608
+            self._eventually(partial(self._count_rows, side, query), equal_to(1), _REPLICATION_TIMEOUT_S, headline)
+        return listing
 
-    def _number_of(self, side: str, statement: str, _: Deadline) -> int:
-        return len(self.stored(side, statement))
+    def _count_rows(self, side: str, query: str, _: Deadline) -> int:
+        """Return the number of rows that a query finds in one backend's database."""
+        return len(self.stored(side, query))
 
     def remove(self, listings: Iterable[tuple[Person, Listing]]) -> None:
-        """Their sellers take them away. Raises Broken when that is refused.
+        """Delete each listing as its seller. Raises Broken if a request fails with anything but 404.
 
-        One that their side does not know may still be on its way there; one that never arrives is left alone.
+        A 404 is retried for a while, because the listing may still be replicating. If it never arrives, it is skipped.
         """
-        left = list(listings)
+        remaining = list(listings)
+        failures: list[HttpResponse] = []
 
-        def unknown(_: Deadline) -> int:
+        def delete_remaining(_: Deadline) -> int:
+            """Try to delete the remaining listings, and return how many to retry."""
             for direct in (False, True):
-                some = [(who, one) for who, one in left if who.direct is direct]
-                answers = self.ask([(who, who.call(REMOVE, one)) for who, one in some], _AT_ONCE)
-                for pair, answer in zip(some, answers, strict=True):
-                    if answer.status == 200:  # the only status of a removal
-                        left.remove(pair)
-                    elif answer.status != 404:
-                        refused.append(answer)
-            return 0 if refused else len(left)
+                batch = [(seller, listing) for seller, listing in remaining if seller.direct is direct]
+                requests = [(seller, seller.call(REMOVE, listing)) for seller, listing in batch]
+                for pair, response in zip(batch, self.ask(requests, _CLEANUP_CONCURRENCY), strict=True):
+                    if response.status == 200:
+                        remaining.remove(pair)
+                    elif response.status != 404:
+                        failures.append(response)
+            return 0 if failures else len(remaining)
 
-        refused: list[HttpResponse] = []
         with contextlib.suppress(Broken):
-            eventually(unknown, equal_to(0), _COPIED_S, "Every listing must be removed")
-        for answer in refused:
-            expect(answer, answered(200), "A listing cannot be removed")
+            eventually(delete_remaining, equal_to(0), _REPLICATION_TIMEOUT_S, "Every listing must be removed")
+        for failure in failures:
+            expect(failure, answered(200), "A test listing could not be removed")
 
     @cached_property
     def own(self) -> Own:
-        """What the profile says of the marketplace alone."""
+        """The marketplace-specific settings, from the profile's `own` section."""
         return Own.model_validate(self.profile.own)
 
     @property
     def ready_page(self) -> str:  # type: ignore[override]
-        """See Installation."""
+        """The path of the application's readiness endpoint."""
         return self.profile.entry(self.application).health or "/readyz"
 
     def reason(self, text: str) -> RejectionReason:
-        """See Installation. The codes of gRPC are the same everywhere."""
-        known = super().reason(text)
-        return known if self.own.error_codes else replace(known, json_fields={})
+        """Return the expected error response for a rejection reason that a feature names.
+
+        If `own.error_codes` is false, the monolith's error code is not checked. gRPC codes always are, as they are
+        standard.
+        """
+        rejection = super().reason(text)
+        return rejection if self.own.error_codes else replace(rejection, json_fields={})
 
     @cached_property
     def rollout(self) -> Mapping[str, str]:
-        """The settings of the roll-out, as the operator has chosen them."""
+        """The rollout settings that the operator has configured, from their ConfigMap."""
         return dict(self.cluster.get("configmaps", self.own.rollout, self.namespace).get("data", {}))
 
-    def set(self, world: World, settings: Mapping[str, str], what: str) -> None:
-        """The monolith works with these settings, too, until the scenario ends; whoever copies, with its switch."""
-        before = {**self.rollout, **self.settings}.get(SWITCH) == "true"
+    def set(self, world: World, settings: Mapping[str, str], description: str) -> None:
+        """Override settings of the monolith until the scenario ends. `description` names the change in messages.
+
+        If this turns the rollout's feature flag on or off, the copier gets the new value too.
+        """
+        was_enabled = {**self.rollout, **self.settings}.get(SWITCH) == "true"
         self.settings |= settings
-        change(world, MONOLITH, self.settings, what, at_once=self.only_at is not None)
-        if self.own.copier and SWITCH in settings and before != (settings[SWITCH] == "true"):
-            change(world, COPIER, {SWITCH: settings[SWITCH]}, what)
+        change(world, MONOLITH, self.settings, description, at_once=self.only_at is not None)
+        if self.own.copier and SWITCH in settings and was_enabled != (settings[SWITCH] == "true"):
+            change(world, COPIER, {SWITCH: settings[SWITCH]}, description)
 
     @property
     def door(self) -> HttpClient:
-        """Where customers find the monolith."""
+        """The HTTP client for the monolith: its website, or a single pod if `only_at` is set."""
         return self.website if self.only_at is None else self.instance(self.monoliths[self.only_at], MONOLITH)
 
     @property
     def monoliths(self) -> Sequence[Pod]:
-        """The instances that are in service, always in the same order. Raises Unknown when there is none."""
+        """The monolith's ready pods, sorted by name. Raises Unknown if there are none."""
         if pods := sorted(self.parts.ready_pods(MONOLITH), key=lambda pod: pod.name):
             return pods
-        raise Unknown("no instance of the monolith is ready")
+        raise Unknown("no pod of the monolith is ready")
 
     def way_to(self, side: str) -> GrpcService | HttpClient:
-        """Through its Service; without its database it is out of service, and only asked at its own address."""
-        away = not self.parts.ready_pods(DATABASES[side])
-        alone = next((pod for pod in self.parts.pods(side) if away and not pod.leaving), None)
-        if side == MONOLITH:
-            return self.instance(alone, side) if alone else self.door
-        service = next(iter(self.profile.entry(side).services))
-        base = f"http://{alone.ip if alone else f'{service}.{self.namespace}'}:{self.grpc_port}"
-        return GrpcService(self.observer, base, api.DESCRIPTIONS, api.SERVICE, self.run, self.own.grpc_package)
+        """Return a client for a backend, normally through its Service.
 
-    def sign_in(self, person: Person, **otherwise: object) -> str:
-        """A genuine sign-in, or one that says something else; none for a visitor."""
+        While the backend's database is down, its pods are not ready, so the client connects directly to a pod.
+        """
+        database_down = not self.parts.ready_pods(DATABASES[side])
+        direct_pod = next((pod for pod in self.parts.pods(side) if database_down and not pod.leaving), None)
+        if side == MONOLITH:
+            return self.instance(direct_pod, side) if direct_pod else self.door
+        service = next(iter(self.profile.entry(side).services))
+        host = direct_pod.ip if direct_pod else f"{service}.{self.namespace}"
+        base_url = f"http://{host}:{self.grpc_port}"
+        return GrpcService(self.observer, base_url, api.DESCRIPTIONS, api.SERVICE, self.run, self.own.grpc_package)
+
+    def sign_in(self, person: Person, **claim_overrides: object) -> str:
+        """Return a signed JWT for the person, with any claims overridden. For a visitor, return an empty string."""
         if not person.number:
             return ""
-        if otherwise or person not in self._sign_ins:
+        if claim_overrides or person not in self._tokens:
             claims = {
                 "iss": "svetu",
                 "sub": str(person.number),
                 "user_id": person.number,
                 "email": f"customer-{person.number}@example.org",
                 "roles": ["admin"] if person.staff else [],
-                "exp": int((self.cluster.now() + _SIGNED_IN).timestamp()),
+                "exp": int((self.cluster.now() + _TOKEN_LIFETIME).timestamp()),
             }
-            made = jwt.signed({**claims, **otherwise}, self._key)
-            return made if otherwise else self._sign_ins.setdefault(person, made)
-        return self._sign_ins[person]
+            token = jwt.signed({**claims, **claim_overrides}, self._signing_key)
+            return token if claim_overrides else self._tokens.setdefault(person, token)
+        return self._tokens[person]
 
     @cached_property
-    def _key(self) -> str:
+    def _signing_key(self) -> str:
+        """The private key that signs the test users' tokens."""
         return self.secret(self.own.signing_key)
 
     def ask(
-        self, asked: Sequence[tuple[Person, HttpRequest]], at_once: int = 0, token: str | None = None
+        self, requests: Sequence[tuple[Person, HttpRequest]], at_once: int = 0, token: str | None = None
     ) -> Sequence[HttpResponse]:
-        """Each asks, so many at the same time, or all; with a sign-in of their own, unless another one is given."""
-        if not asked:
+        """Send each request as its user, `at_once` at a time (0 means all together), and return the responses.
+
+        Each request carries its user's token, unless `token` is given. If the first user is a direct caller, all
+        requests go to the listings service, and otherwise to the monolith.
+        """
+        if not requests:
             return ()
-        way = self.way_to(LISTINGS if asked[0][0].direct else MONOLITH)
-        tokens = [self.sign_in(person) if token is None else token for person, _ in asked]
-        given = [f"Bearer {one}" if one else "" for one in tokens]  # an empty header is not sent at all
-        signed = [{**call.headers, "Authorization": one} for (_, call), one in zip(asked, given, strict=True)]
-        calls = [replace(call, headers=headers) for (_, call), headers in zip(asked, signed, strict=True)]
-        return way.send_all(calls, at_once)
+        first_person, _ = requests[0]
+        client = self.way_to(LISTINGS if first_person.direct else MONOLITH)
+        authorized: list[HttpRequest] = []
+        for person, request in requests:
+            bearer_token = self.sign_in(person) if token is None else token
+            authorization = f"Bearer {bearer_token}" if bearer_token else ""  # an empty header is not sent at all
+            authorized.append(replace(request, headers={**request.headers, "Authorization": authorization}))
+        return client.send_all(authorized, at_once)
 
     def stored(self, side: str, statement: str, *params: object) -> list[Row]:
-        """Rows of the database of one side."""
+        """Run an SQL statement in the database of one backend (`MONOLITH` or `LISTINGS`), and return the rows."""
         if side == MONOLITH:
             demand_open(self.profile, "copier")
         database = stores.postgres(self, DATABASES[side])
         return database.sql.ask(database.leader_address, statement, list(params))
 
-    def events(self, part: str, event: str) -> list[Mapping[str, Any]]:
-        """The lines of one kind that the instances of a part have written into their logs lately."""
+    def events(self, workload: str, event: str) -> list[Mapping[str, Any]]:
+        """Return the recent JSON log lines of a workload's ready pods whose `event` field has this value."""
         demand_open(self.profile, "market_telemetry")
-        container, pods = self.profile.entry(part).container, self.parts.ready_pods(part)
-        logs = [self.cluster.logs(self.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods]
+        container, pods = self.profile.entry(workload).container, self.parts.ready_pods(workload)
+        logs = [self.cluster.logs(self.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods]
         lines = telemetry.json_lines("\n".join(logs), containing=f'"{event}"')
         return [line for line in lines if line.get("event") == event]
 
     def figures(self, pod: Pod) -> Mapping[str, float]:
-        """The metrics of an instance of the monolith."""
+        """Return the Prometheus metrics of a monolith pod, by name."""
         demand_open(self.profile, "market_telemetry")
         return telemetry.metric_totals(self, MONOLITH, pod)
 
     def for_sale(self, *, with_pictures: bool = False, of_shops: bool = False, direct: bool = False) -> list[Listing]:
-        """Listings of others, private ones unless those of shops are meant. Raises Unknown when there are none."""
+        """Return up to 100 active listings that are not test data. Raises Unknown if there are none.
+
+        They are those of private sellers, unless `of_shops` is set. Set `direct` if they will be requested from the
+        listings service: without a copier, they must then come from its database.
+        """
         side = LISTINGS if direct and not self.own.copier else MONOLITH
         rows = self.stored(
-            side, _FOR_SALE.format(table=TABLES[side], main=MAIN[side]), of_shops, f"{TITLE} %", with_pictures
+            side, _SELECT_FOR_SALE.format(table=TABLES[side], main=MAIN[side]), of_shops, f"{TITLE} %", with_pictures
         )
         if not rows:
-            raise Unknown("no such listing is for sale")
+            raise Unknown("the marketplace has no active listing of the kind that this step needs; publish one first")
         return [
             Listing(
-                *(row["id"], row["title"], Decimal(row["price"]), row["user_id"], row["description"]),
+                row["id"],
+                row["title"],
+                Decimal(row["price"]),
+                row["user_id"],
+                row["description"],
                 pictures=list(zip(row["pictures"] or (), row["main"] or (), strict=True)),
                 of_shop=of_shops,
             )
@@ -306,42 +351,48 @@ class Marketplace(Installation):
         ]
 
     def unserved(self) -> list[str]:
-        """See Installation: an instance of the monolith that does not call the listings service.
+        """Return a message for each monolith pod that is not calling the listings service.
 
-        A circuit breaker closes only by requests, so one is made.
+        A pod whose circuit breaker is not closed also gets a request, because only requests can close the breaker.
         """
-        found = []
-        for pod in self.parts.ready_pods(MONOLITH) if self.own.market_telemetry else ():
-            figures = self.figures(pod)
-            if not figures.get("marketplace_microservice_connected"):
-                ready = " again although it is ready" if self.parts.ready_pods(LISTINGS) else ""
-                found.append(f"the monolith did not connect to the listings service{ready} ({pod.name})")
-            elif figures.get(BREAKER):
-                found.append(f"the circuit breaker of {pod.name} is not closed")
-                signed = {"Authorization": f"Bearer {self.sign_in(self.people(INVITED, 1)[0])}"}
-                self.instance(pod, MONOLITH).ask(replace(api.search(query=TITLE), headers=signed))
-        return found
+        if not self.own.market_telemetry:
+            return []
+        problems: list[str] = []
+        for pod in self.parts.ready_pods(MONOLITH):
+            metrics = self.figures(pod)
+            if not metrics.get("marketplace_microservice_connected"):
+                suffix = " again although it is ready" if self.parts.ready_pods(LISTINGS) else ""
+                problems.append(f"the monolith did not connect to the listings service{suffix} ({pod.name})")
+            elif metrics.get(BREAKER):
+                problems.append(f"the circuit breaker of {pod.name} is not closed")
+                headers = {"Authorization": f"Bearer {self.sign_in(self.people(INVITED, 1)[0])}"}
+                self.instance(pod, MONOLITH).ask(replace(api.search(query=TITLE), headers=headers))
+        return problems
 
     def damage(self) -> Sequence[str]:
-        """See Installation: of those databases that answer."""
-        found: list[str] = []
+        """Return a message for each schema problem in the two databases. An unreachable database is skipped."""
+        problems: list[str] = []
         for name in DATABASES.values():
             with contextlib.suppress(SqlError):
-                found += stores.schema_problems(stores.postgres(self, name))
-        return found
+                problems += stores.schema_problems(stores.postgres(self, name))
+        return problems
 
     @changes_settings(MONOLITH)
     def lead_through_proxy(self, world: World, service: str) -> None:
-        """See Installation: the monolith calls the listings service directly, and judges it by that connection."""
+        """Route the monolith's calls to `service` through the fault proxy until the scenario ends.
+
+        Normally the monolith connects directly, because it uses the state of that connection to tell if the service is
+        up.
+        """
         proxy = self.profile.fault_proxy
         if proxy is None:
-            raise Unknown("the profile names no fault proxy")
+            raise Unknown("this step needs a fault proxy; set `fault_proxy` in the profile")
         self.only_at = 0
         self.set(world, {"LISTINGS_GRPC_URL": f"{proxy.service}:{proxy.routes[service]}"}, "calls through the proxy")
 
 
 def market_of(world: World) -> Marketplace:
-    """The marketplace as this scenario uses it."""
+    """Return the scenario's Marketplace. Raises Unknown if the profile describes another system."""
     if not isinstance(world.installation, Marketplace):
-        raise Unknown(f"{world.installation.profile.title} is no marketplace")
+        raise Unknown(f"this step needs the svetu marketplace, but the profile is {world.installation.profile.title}")
     return world.installation

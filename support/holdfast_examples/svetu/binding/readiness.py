@@ -1,4 +1,4 @@
-"""Is the marketplace ready? Nine quick checks for its operator."""
+"""Nine smoke checks that tell an operator whether the marketplace is ready."""
 
 from __future__ import annotations
 
@@ -16,115 +16,149 @@ from holdfast_examples.svetu.binding.grpc import health_problem
 from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, INVITED, SWITCH, market_of
 from holdfast_examples.svetu.binding.visits import are_served_by, come, come_from_index
 
-_ANSWER_S = 3.0  # seconds for one of them
-_LIST, _SEARCH = "ask for the listings of a seller", "search for a listing"
-_READERS = 10  # who read at the same moment
+_CHECK_TIMEOUT_S = 3.0
+_LIST_ACTION, _SEARCH_ACTION = "ask for the listings of a seller", "search for a listing"
+_CONCURRENT_READERS = 10
 
 
-def _visit(kind: str, what: str, number: int = 1) -> Callable[[World], Sequence[str]]:
-    """While the roll-out is switched off the listings service has neither listings nor customers, and only answers."""
+def _build_request_check(user_kind: str, action: str, user_count: int = 1) -> Callable[[World], Sequence[str]]:
+    """Build a check in which users perform an action, and the listings service must serve them.
 
-    def look(world: World) -> Sequence[str]:
+    While the rollout is switched off, the service has no listings or customers, so it only has to respond.
+    """
+
+    def check(world: World) -> Sequence[str]:
         system = market_of(world)
         switched_on = system.rollout.get(SWITCH) == "true"
-        if kind == INVITED:
+        if user_kind == INVITED:
             demand_open(system.profile, "side_headers", "market_telemetry")
-        if kind == INVITED and not switched_on:
+        if user_kind == INVITED and not switched_on:
             return system.unserved()
-        seen = come(world, system.people(kind, number), what if switched_on else _LIST, at_once=number)
+        visits = come(
+            world, system.people(user_kind, user_count), action if switched_on else _LIST_ACTION, at_once=user_count
+        )
         if not switched_on:
-            return [str(one) for one in seen.answers if one.status != 200]  # the only status of a list
-        indexed = come_from_index().complaints(seen) if what == _SEARCH and system.own.search_index else ()
-        return [*are_served_by(LISTINGS).complaints(seen), *indexed]
+            return [str(response) for response in visits.answers if response.status != 200]
+        problems = list(are_served_by(LISTINGS).complaints(visits))
+        if action == _SEARCH_ACTION and system.own.search_index:
+            problems.extend(come_from_index().complaints(visits))
+        return problems
 
-    return look
+    return check
 
 
-def _health(world: World) -> Sequence[str]:
-    """Of each instance: what Kubernetes says, what it says of itself, and of its service by name."""
+def _check_pod_health(world: World) -> Sequence[str]:
+    """Return a message for each pod of the listings service that is not ready or fails its health check.
+
+    The gRPC health check is made both for the whole server and for ListingsService by name.
+    """
     system = market_of(world)
     pods = [pod for pod in system.parts.pods(LISTINGS) if not pod.leaving]
-    said = [f"{pod.name} is not ready" for pod in pods if not pod.ready]
+    if not pods:
+        return ["the listings service has no pods"]
+    problems = [f"{pod.name} is not ready" for pod in pods if not pod.ready]
+    _, _, short_name = SERVICE.rpartition(".")
     for pod in pods:
-        ask = partial(health_problem, system, f"{pod.ip}:{system.grpc_port}", _ANSWER_S)
-        name = f"{system.own.grpc_package}.{SERVICE.rpartition('.')[2]}"
-        said.append((ask() or ask(name)) if system.own.grpc_health else system.exchanges[LISTINGS](pod.ip, _ANSWER_S))
-    return [text for text in said if text] if pods else ["there is no instance"]
+        if system.own.grpc_health:
+            check = partial(health_problem, system, f"{pod.ip}:{system.grpc_port}", _CHECK_TIMEOUT_S)
+            problem = check() or check(f"{system.own.grpc_package}.{short_name}")
+        else:
+            problem = system.exchanges[LISTINGS](pod.ip, _CHECK_TIMEOUT_S)
+        if problem:
+            problems.append(problem)
+    return problems
 
 
-def _tables(name: str, world: World) -> Sequence[str]:
-    return list(stores.schema_problems(stores.postgres(world.installation, name)))
+def _check_schema(database: str, world: World) -> Sequence[str]:
+    """Return a message for each table or foreign key that the database lacks."""
+    return list(stores.schema_problems(stores.postgres(world.installation, database)))
 
 
-def _connection(world: World) -> Sequence[str]:
+def _check_grpc_port(world: World) -> Sequence[str]:
+    """Call the listings service's gRPC health check through its Service, and return a message if that fails."""
     demand_open(world.installation.profile, "grpc_health")
     system, entry = world.installation, world.installation.profile.entry(LISTINGS)
-    place = f"{next(iter(entry.services))}.{system.namespace}:{entry.grpc}"
-    why = health_problem(system, place, _ANSWER_S)
-    return [f"{place}: {why}"] if why else []
+    service = next(iter(entry.services))
+    address = f"{service}.{system.namespace}:{entry.grpc}"
+    problem = health_problem(system, address, _CHECK_TIMEOUT_S)
+    return [f"{address}: {problem}"] if problem else []
 
 
-# What the operator is told of, in this order: the nine of the owner's document.
+# The nine smoke checks of svetu's test document, in the order in which they are reported. Each returns its problems.
 CHECKS: Mapping[str, Callable[[World], Sequence[str]]] = {
-    "the health of the listings service": _health,
-    "its address": _connection,
-    "its first answer": _visit(DIRECT, _LIST),
-    **{f"the {name}": partial(_tables, name) for name in DATABASES.values()},
-    "the search index": _visit(DIRECT, _SEARCH),
-    "the way from the monolith": _visit(INVITED, "open a listing"),
-    "the settings of the roll-out": lambda world: rollout.settings(world).differences(),
-    "ten readers at the same moment": _visit(DIRECT, "open a listing", _READERS),
+    "the health of the listings service": _check_pod_health,
+    "the gRPC port of the listings service": _check_grpc_port,
+    "a first call to the listings service": _build_request_check(DIRECT, _LIST_ACTION),
+    **{f"the {name}": partial(_check_schema, name) for name in DATABASES.values()},
+    "the search index": _build_request_check(DIRECT, _SEARCH_ACTION),
+    "a call through the monolith": _build_request_check(INVITED, "open a listing"),
+    "the rollout settings": lambda world: rollout.settings(world).differences(),
+    "ten concurrent readers": _build_request_check(DIRECT, "open a listing", _CONCURRENT_READERS),
 }
-HEALTH = ("the health of the listings service", "its first answer")
+HEALTH = ("the health of the listings service", "a first call to the listings service")
 
 
 @dataclass(frozen=True, slots=True)
 class Readiness:
-    """What came of each check, and the seconds that it took."""
+    """The results of the smoke checks: for each check's name, its problems and its duration in seconds."""
 
     checks: Mapping[str, tuple[Sequence[str], float]]
 
     def complaints(self, limit: float) -> Sequence[str]:
-        """What has not passed, or not in time; the limit is for all checks together."""
-        wrong = [f"{name}: {text}" for name, (told, _) in self.checks.items() for text in told]
-        late = [f"{name}: it took {took:.1f} s" for name, (_, took) in self.checks.items() if took > _ANSWER_S]
-        whole = sum(took for _, took in self.checks.values())
-        late += [f"all checks together took {whole:.1f} s"] if whole > limit else []
-        return [*wrong, *late]
+        """Return a message for each check that failed or was slow, and one if together they took over
+        `limit` seconds.
+        """
+        failures: list[str] = []
+        delays: list[str] = []
+        for name, (problems, seconds) in self.checks.items():
+            failures.extend(f"{name}: {problem}" for problem in problems)
+            if seconds > _CHECK_TIMEOUT_S:
+                delays.append(f"{name}: the check took {seconds:.1f} s, and the limit is {_CHECK_TIMEOUT_S:g} s")
+        total_s = sum(seconds for _, seconds in self.checks.values())
+        if total_s > limit:
+            delays.append(f"all checks together took {total_s:.1f} s, and the limit is {limit:g} s")
+        return [*failures, *delays]
 
 
 def pass_within(limit: float) -> ComplaintMatcher[Readiness]:
-    """Matches when every check has passed, and all of them in so many seconds."""
-    return without_complaints(f"every check passed, all within {limit:g} s", lambda seen: seen.complaints(limit))
+    """Match if every smoke check passed, and together they took at most `limit` seconds."""
+    return without_complaints(f"every check passed, all within {limit:g} s", lambda results: results.complaints(limit))
 
 
 def look_up(world: World, names: Iterable[str] = CHECKS) -> Readiness:
-    """All checks, or these, one after the other."""
-    checks, _ = {}, world.installation.observer  # its start is not the marketplace's time
+    """Run the named smoke checks (by default all) in order, and attach a table of the results to the report."""
+    _ = world.installation.observer  # start it now, so that its start-up is not timed as part of a check
+    checks: dict[str, tuple[Sequence[str], float]] = {}
     for name in names:
-        begun = time.monotonic()
+        started = time.monotonic()
         try:
-            told = CHECKS[name](world)
+            problems = CHECKS[name](world)
         except SqlError as error:
-            told = [str(error)]
-        checks[name] = (told, time.monotonic() - begun)
-    rows = [(name, "; ".join(told) or "works", f"{seconds:.2f} s") for name, (told, seconds) in checks.items()]
+            problems = [str(error)]
+        checks[name] = (problems, time.monotonic() - started)
+    rows = [(name, "; ".join(problems) or "works", f"{seconds:.2f} s") for name, (problems, seconds) in checks.items()]
     attach_table("Is the marketplace ready?", ["check", "result", "took"], rows)
     return Readiness(checks)
 
 
 def connections(world: World) -> Mapping[str, int]:
-    """How many each instance of the listings service has to its database. Raises Unknown when none can be seen."""
+    """Return the number of database connections of each ready pod of the listings service, by pod name.
+
+    Raises Unknown if the database shows none from any of them.
+    """
     system = market_of(world)
     rows = system.stored(LISTINGS, "SELECT host(client_addr) AS ip FROM pg_stat_activity")
-    found = {pod.name: sum(row["ip"] == pod.ip for row in rows) for pod in system.parts.ready_pods(LISTINGS)}
-    if not any(found.values()):
-        raise Unknown("the listings database shows no connection from the address of the listings service")
-    return found
+    client_ips = [row["ip"] for row in rows]
+    counts = {pod.name: client_ips.count(pod.ip) for pod in system.parts.ready_pods(LISTINGS)}
+    if not any(counts.values()):
+        raise Unknown("the listings database shows no connection from the IP address of any listings service pod")
+    return counts
 
 
 def are_at_most(limit: int) -> ComplaintMatcher[Mapping[str, int]]:
-    """Matches when no instance has more connections."""
-    return without_complaints(
-        f"at most {limit} of each instance", lambda seen: [f"{name} has {n}" for name, n in seen.items() if n > limit]
-    )
+    """Match if no pod has more than `limit` database connections."""
+
+    def complaints(counts: Mapping[str, int]) -> list[str]:
+        return [f"{pod} has {count} database connections" for pod, count in counts.items() if count > limit]
+
+    return without_complaints(f"at most {limit} database connections per pod", complaints)

@@ -1,4 +1,4 @@
-"""How the marketplace refuses what it must not or cannot do, by the reasons that the features name."""
+"""The error response that the marketplace must give for each rejection reason that the features name."""
 
 from __future__ import annotations
 
@@ -7,19 +7,19 @@ from collections.abc import Mapping
 from holdfast.plugin.checks import RejectionReason
 
 
-def _reason(text: str, status: int, code: str, of_grpc: str = "") -> RejectionReason:
-    """The monolith's own word for it, and that of the listings service, which speaks gRPC."""
-    also = [RejectionReason(text, status, {"error.code": of_grpc})] if of_grpc else []
-    return RejectionReason(text, status, {"error.code": code}, alternatives=also)
+def _rejection(text: str, status: int, monolith_code: str, grpc_code: str = "") -> RejectionReason:
+    """Build a rejection reason that accepts the monolith's error code, or the listings service's gRPC code."""
+    alternatives = [RejectionReason(text, status, {"error.code": grpc_code})] if grpc_code else []
+    return RejectionReason(text, status, {"error.code": monolith_code}, alternatives=alternatives)
 
 
 UNCERTAIN = "the monolith does not know whether the listing was published"
-_ALL = (
-    _reason("it contains a mistake", 400, "invalid_request", "INVALID_ARGUMENT"),
-    _reason("there is no such listing", 404, "listing_not_found", "NOT_FOUND"),
-    _reason("nobody is signed in", 401, "unauthorized", "UNAUTHENTICATED"),
-    _reason("only the seller may change it", 403, "permission_denied", "PERMISSION_DENIED"),
-    _reason(UNCERTAIN, 503, "outcome_unknown"),
-    _reason("the listing cannot be looked up at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
+_REJECTIONS = (
+    _rejection("it contains a mistake", 400, "invalid_request", "INVALID_ARGUMENT"),
+    _rejection("there is no such listing", 404, "listing_not_found", "NOT_FOUND"),
+    _rejection("nobody is signed in", 401, "unauthorized", "UNAUTHENTICATED"),
+    _rejection("only the seller may change it", 403, "permission_denied", "PERMISSION_DENIED"),
+    _rejection(UNCERTAIN, 503, "outcome_unknown"),
+    _rejection("the listing cannot be looked up at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
 )
-REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _REJECTIONS}

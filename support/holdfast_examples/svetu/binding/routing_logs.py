@@ -1,4 +1,4 @@
-"""What counters and logs say of the roll-out: who answered, and why."""
+"""Checks that the monolith's counters and logs show which backend served each request, and why."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, SIDE
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, STAFF, market_of
 from holdfast_examples.svetu.binding.visits import Visit, Visits, come
 
-_EACH = 10  # people of each kind
-# Who is sent where at a roll-out of 0 %, as counters call these people, and by which rule.
-_RULES: Mapping[str, tuple[str, str, str]] = {
+_USERS_PER_KIND = 10
+# The expected routing at a rollout of 0 %, for each kind of user: (backend, `user_type` label, routing reason).
+_EXPECTED_ROUTING: Mapping[str, tuple[str, str, str]] = {
     ORDINARY: ("monolith", "regular", "rollout_zero_percent"),
     INVITED: ("microservice", "canary", "canary_user"),
     STAFF: ("microservice", "admin", "admin_override"),
@@ -25,81 +25,107 @@ _RULES: Mapping[str, tuple[str, str, str]] = {
 
 @dataclass(frozen=True, slots=True)
 class Everybody:
-    """What people of each kind did."""
+    """The requests that each kind of user made, with their responses."""
 
     kinds: Mapping[str, Visits]
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """Requests, each with the side and the reason that the rules give, and the monolith's lines about them."""
+    """Requests with their expected routing, and what the two backends logged about them."""
 
-    requests: Sequence[tuple[Visit, str, str]]
-    lines: Mapping[str, Mapping[str, object]]  # request -> line
-    arrived: frozenset[str]  # requests that the listings service has in its log
+    requests: Sequence[tuple[Visit, str, str]]  # (request, expected backend, expected routing reason)
+    lines: Mapping[str, Mapping[str, object]]  # the monolith's log lines, by request id
+    arrived: frozenset[str]  # the request ids in the listings service's log
 
     def __str__(self) -> str:
         return f"{len(self.requests)} requests, {len(self.arrived)} of them in the log of the {LISTINGS}"
 
 
 def come_all(world: World) -> CounterReadings:
-    """People of every kind open a listing each, while the monolith's counters are read."""
-    system, seen = market_of(world), dict[str, Visits]()
+    """Open listings as each kind of user, and return the monolith's counter readings with the expected increases."""
+    system = market_of(world)
+    visits_by_kind: dict[str, Visits] = {}
     demand_open(system.profile, "side_headers", "market_telemetry")
 
-    def work() -> Iterator[None]:
-        for kind in _RULES:
-            seen[kind] = come(world, system.people(kind, _EACH), "open a listing")
+    def open_listings() -> Iterator[None]:
+        for kind in _EXPECTED_ROUTING:
+            visits_by_kind[kind] = come(world, system.people(kind, _USERS_PER_KIND), "open a listing")
             yield
 
-    readings = read_while(system, MONOLITH, work())
-    world.things.put(Everybody(seen))
-    helped = sum(HELPED in one.headers for visits in seen.values() for one in visits.answers)
-    routes = [
-        ExpectedRise(f"{whose} requests to the {to}", _EACH, "marketplace_route_total", partial(_is, to, whose))
-        for to, whose, _ in _RULES.values()
+    readings = read_while(system, MONOLITH, open_listings())
+    world.things.put(Everybody(visits_by_kind))
+    fallbacks = 0
+    for visits in visits_by_kind.values():
+        fallbacks += sum(HELPED in response.headers for response in visits.answers)
+    expected_rises = [
+        ExpectedRise(
+            f"{user_type} requests to the {destination}",
+            _USERS_PER_KIND,
+            "marketplace_route_total",
+            partial(_has_route_labels, destination, user_type),
+        )
+        for destination, user_type, _ in _EXPECTED_ROUTING.values()
     ]
-    return CounterReadings(
-        [*routes, ExpectedRise("answers in place of the listings service", helped, "marketplace_fallback_total")],
-        readings,
-    )
+    expected_rises.append(ExpectedRise("fallback responses from the monolith", fallbacks, "marketplace_fallback_total"))
+    return CounterReadings(expected_rises, readings)
 
 
-def _is(to: str, whose: str, labels: Mapping[str, str]) -> bool:
-    return (labels.get("destination"), labels.get("user_type")) == (to, whose)
+def _has_route_labels(destination: str, user_type: str, labels: Mapping[str, str]) -> bool:
+    """Return whether a metric's labels have this destination and user type."""
+    return (labels.get("destination"), labels.get("user_type")) == (destination, user_type)
 
 
 def read(world: World) -> Told:
-    """What the logs say of the people who came last."""
-    system, seen = market_of(world), world.things.get(Everybody).kinds
-    requests = [(one, *_RULES[kind][::2]) for kind, visits in seen.items() for one in visits.visits]
-    everybody = Visits("", [one.answer for one, *_ in requests])
-    arrived = telemetry.logged_ids(system, everybody, LISTINGS)
-    return Told(requests, {str(line.get("request_id")): line for line in system.events(MONOLITH, "request")}, arrived)
+    """Read what both backends logged about the requests that `come_all` last sent."""
+    system = market_of(world)
+    requests: list[tuple[Visit, str, str]] = []
+    for kind, batch in world.things.get(Everybody).kinds.items():
+        side, _, reason = _EXPECTED_ROUTING[kind]
+        requests.extend((visit, side, reason) for visit in batch.visits)
+    all_visits = Visits("", [visit.answer for visit, _, _ in requests])
+    logged_by_service = telemetry.logged_ids(system, all_visits, LISTINGS)
+    monolith_lines = {str(line.get("request_id")): line for line in system.events(MONOLITH, "request")}
+    return Told(requests, monolith_lines, logged_by_service)
 
 
 def is_true() -> ComplaintMatcher[Told]:
-    """Matches logs with the rule that decided and the side that really answered each request."""
-    return without_complaints("the right side and reason for each request", lambda told: list(_wrong(told)))
+    """Match logs that name, for each request, the routing rule that applied and the backend that really served it."""
+    return without_complaints(
+        "the right backend and routing reason for each request", lambda logs: list(_find_log_problems(logs))
+    )
 
 
-def _wrong(told: Told) -> Iterator[str]:
-    for visit, side, reason in told.requests:
-        number = visit.answer.request_id
-        line, answered = told.lines.get(number, {}), visit.answer.headers.get(SIDE)
-        if side == "monolith" and number in told.arrived:
-            yield f"requests reached the {LISTINGS} although the roll-out does not allow it: {number}"
-        elif (number in told.arrived) != (answered == "microservice"):
-            yield f"{answered} is said to have answered {number}, and the log of the {LISTINGS} says otherwise"
+def _find_log_problems(logs: Told) -> Iterator[str]:
+    """Yield a message for each request whose log lines disagree with its response or its expected routing."""
+    for visit, expected_side, expected_reason in logs.requests:
+        request_id = visit.answer.request_id
+        served_side = visit.answer.headers.get(SIDE)
+        reached_service = request_id in logs.arrived
+        if expected_side == "monolith" and reached_service:
+            yield f"requests reached the {LISTINGS} although the rollout does not allow it: {request_id}"
+        elif reached_service != (served_side == "microservice"):
+            yield (
+                f"the response to request {request_id} says that the {served_side} served it, "
+                f"but the log of the {LISTINGS} says otherwise"
+            )
+
+        line = logs.lines.get(request_id, {})
         if not line:
-            yield f"{number} is not in the log of the {MONOLITH}"
-        elif line.get("reason") != reason:
-            yield f"the reason given is not the rule that decided: {line.get('reason')} instead of {reason}"
-        elif (line.get("side"), line.get("served_side")) != (side, answered):
-            yield f"the log names {line.get('side')} and {line.get('served_side')}, decided was {side}"
+            yield f"request {request_id} is not in the log of the {MONOLITH}"
+        elif line.get("reason") != expected_reason:
+            yield f"the monolith logged the wrong routing reason: {line.get('reason')} instead of {expected_reason}"
+        elif (line.get("side"), line.get("served_side")) != (expected_side, served_side):
+            yield (
+                f"the monolith logged side={line.get('side')} and served_side={line.get('served_side')} "
+                f"instead of side={expected_side} and served_side={served_side}"
+            )
 
 
-def demand_true(world: World, within: float = 10.0) -> None:  # seconds until a line is in the log that is shown
-    """Raises Broken unless the logs come to say who answered each request, and why."""
-    reason = "The logs do not say correctly who answered, and why"
-    world.eventually(lambda _: read(world), is_true(), within, reason)
+def demand_true(world: World, within: float = 10.0) -> None:
+    """Raise Broken unless the logs show which backend served each request, and why.
+
+    Waits up to `within` seconds, because lines take a moment to appear in a pod's log.
+    """
+    headline = "The logs do not show correctly which backend served each request, and why"
+    world.eventually(lambda _: read(world), is_true(), within, headline)

@@ -1,4 +1,4 @@
-"""Searches by word, category and price, of listings that nobody else has: what each must find is known."""
+"""Checks searches by word, category and price. It publishes unique listings, so the expected results are known."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, Marketplace, market_of
 
-_OFFERS = ((1, 10), (1, 30), (2, 50))  # category and price of each
-# What is asked for beside the word that they share, and which of them fit; the two ranges differ in nothing else.
+_OFFERS = ((1, 10), (1, 30), (2, 50))  # (category, price) of each test listing
+# The filters to add to the search word, and the indexes of the test listings that match them.
+# The last two searches differ only in their price range.
 _SEARCHES: Sequence[tuple[Mapping[str, int], Collection[int]]] = (
     ({}, {0, 1, 2}),
     ({"category_id": 2}, {2}),
@@ -24,43 +25,46 @@ _SEARCHES: Sequence[tuple[Mapping[str, int], Collection[int]]] = (
 
 @dataclass(frozen=True, slots=True)
 class Offers:
-    """Listings with one word in common."""
+    """Test listings whose titles share a unique search word."""
 
     word: str
     listings: Sequence[Listing]
 
 
 def publish(system: Marketplace) -> Offers:
-    """By an ordinary seller. Raises Broken when one is not confirmed."""
-    (who,) = system.people(ORDINARY, 1)
-    title = api.new_listing(who.number).title
-    new = [
-        replace(api.new_listing(who.number), title=f"{title} no. {price}", category=category, price=Decimal(price))
+    """Publish the listings for the search test as an ordinary seller. Raises Broken if that fails."""
+    (seller,) = system.people(ORDINARY, 1)
+    title = api.new_listing(seller.number).title
+    listings = [
+        replace(api.new_listing(seller.number), title=f"{title} no. {price}", category=category, price=Decimal(price))
         for category, price in _OFFERS
     ]
-    return Offers(title.split()[-1], [system.publish(who, one) for one in new])
+    return Offers(title.split()[-1], [system.publish(seller, listing) for listing in listings])
 
 
 def wrong(system: Marketplace, offers: Offers) -> list[str]:
-    """Each search on either side that finds other listings than fit."""
+    """Run each search against both backends, and return a message for each one with wrong results."""
     demand_open(system.profile, "side_headers", "copier")
-    found = []
+    problems: list[str] = []
     for kind, side in ((ORDINARY, MONOLITH), (INVITED, LISTINGS)):
-        (who,) = system.people(kind, 1)
-        answers = system.ask([(who, api.search(query=offers.word, **terms)) for terms, _ in _SEARCHES], at_once=1)
-        for (terms, fitting), answer in zip(_SEARCHES, answers, strict=True):
-            wanted = sorted(offers.listings[one].id for one in fitting)
-            shown = sorted(int(one.get("id", 0)) for one in api.shown(answer))
-            if api.SIDES.get(answer.headers.get(api.SIDE, "")) != side:
-                found.append(f"the {side} has not answered a search of its own customer")
-            elif shown != wanted:
-                by = format_value(terms or "the word alone")
-                found.append(f"the {side} finds {format_value(shown)} instead of {format_value(wanted)} by {by}")
-    return found
+        (person,) = system.people(kind, 1)
+        responses = system.ask([(person, api.search(query=offers.word, **terms)) for terms, _ in _SEARCHES], at_once=1)
+        for (terms, matching_indexes), response in zip(_SEARCHES, responses, strict=True):
+            expected_ids = sorted(offers.listings[index].id for index in matching_indexes)
+            actual_ids = sorted(int(listing.get("id", 0)) for listing in api.shown(response))
+            if api.SIDES.get(response.headers.get(api.SIDE, "")) != side:
+                problems.append(f"the {side} did not serve a search that should have been routed to it")
+            elif actual_ids != expected_ids:
+                filters = format_value(terms or "keyword only")
+                problems.append(
+                    f"a search by {filters} in the {side} returned the listings {format_value(actual_ids)} "
+                    f"instead of {format_value(expected_ids)}"
+                )
+    return problems
 
 
 def demand_found(world: World, limit: float) -> None:
-    """Raises Broken unless each search comes to find exactly what fits, within so many seconds."""
+    """Raise Broken unless every search returns exactly the matching listings within `limit` seconds."""
     offers = world.things.get(Offers)
-    exact: ComplaintMatcher[list[str]] = without_complaints("exactly the listings that fit", list)
-    world.eventually(lambda _: wrong(market_of(world), offers), exact, limit, "A search does not find what fits it")
+    matcher: ComplaintMatcher[list[str]] = without_complaints("exactly the matching listings", list)
+    world.eventually(lambda _: wrong(market_of(world), offers), matcher, limit, "A search returned the wrong listings")

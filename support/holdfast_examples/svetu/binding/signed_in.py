@@ -1,9 +1,9 @@
-"""Who may do what: genuine sign-ins that arrive at the listings service, and others that are refused everywhere."""
+"""Checks that valid tokens reach the listings service, and that both backends reject invalid tokens and listings."""
 
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -18,62 +18,83 @@ from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, P
 from holdfast_examples.svetu.binding.market import DIRECT, INVITED, ORDINARY, TABLES, Marketplace, Person, market_of
 from holdfast_examples.svetu.binding.visits import Visits
 
-_STRANGER = "the sign-in of another customer"
-_ELSEWHERE = "a sign-in of another issuer"
-CREDENTIALS = (_STRANGER, _ELSEWHERE)  # beside those that any system refuses
-_SETTLED_S = 2.0  # seconds: whatever was accepted on one side is on the other by then
-_WRITTEN_S = 10.0  # seconds until a call is in the log that the cluster shows; usually well below one
-_DIGITS = 16  # of the digest by which the fault proxy tells a sign-in
+_OTHER_CUSTOMER = "the sign-in of another customer"
+_OTHER_ISSUER = "a sign-in of another issuer"
+CREDENTIALS = (_OTHER_CUSTOMER, _OTHER_ISSUER)  # in addition to the invalid credentials that every system must reject
+_REPLICATION_WAIT_S = 2.0  # by then, a change that one backend accepted has reached the other
+_LOG_TIMEOUT_S = 10.0  # a call usually appears in the pod's log in well under a second
+_DIGEST_LENGTH = 16  # the fault proxy logs this many hex digits of a token's digest
 
 
-def pretend(world: World, what: str) -> InvalidRequests:
-    """Somebody changes and removes the listing of a seller, through the monolith and past it, and looks at it.
+def pretend(world: World, credentials: str) -> InvalidRequests:
+    """Try to open, change and remove a seller's listing with the named wrong credentials, and return the responses.
 
-    Raises Unknown when the seller's own sign-in is refused, too: then nothing is proved.
+    The requests go both through the monolith and directly to the listings service.
+    Raises Unknown if the seller's valid token is rejected too, because rejections then prove nothing.
     """
-    system, tried = market_of(world), list[InvalidRequest]()
-    seller, other = system.people(INVITED, 2)
-    one, past = system.settled_listing(seller), replace(seller, direct=True)
-    for who in (seller, past):
-        if system.ask([(who, who.call(CHANGE, one))])[0].status != 200:  # the only status of a change
-            raise Unknown("the suite cannot make a sign-in that the marketplace accepts")
-    ordinary = system.people(ORDINARY, 1) if system.own.copier else []  # else their side does not have the listing
-    strangers = [*ordinary, other, *system.people(DIRECT, 1)]  # who name the owner's number
-    for who in strangers if what == _STRANGER else (seller, past):
-        deeds = [CHANGE, REMOVE] if what in (_STRANGER, "no sign-in") else [OPEN, CHANGE, REMOVE]
-        way = "by the listings service" if who.direct else "by the monolith"
-        accepted = f"a customer changed somebody else's listing by naming the owner's number ({way})"
-        for deed in deeds:  # anybody may look without a sign-in
-            (answer,) = system.ask([(who, who.call(deed, one))], token=_token(system, who, what))
-            told = accepted if what == _STRANGER else f"{what} was accepted {way}"
-            tried.append(InvalidRequest(f"to {deed} a listing with {what}", answer, told))
-    return InvalidRequests(f"Changing a listing with {what}", tried, _watch(system, one), _SETTLED_S)
+    system = market_of(world)
+    seller, other_invited = system.people(INVITED, 2)
+    listing = system.settled_listing(seller)
+    owners = [seller, replace(seller, direct=True)]
+    for owner in owners:
+        response = system.ask([(owner, owner.call(CHANGE, listing))])[0]
+        if response.status != 200:
+            raise Unknown(
+                f"even the seller's own token could not change the test listing (status {response.status}); "
+                "check `own.signing_key` in the profile"
+            )
+
+    # Without a copier, the backend that serves ordinary customers does not have the listing.
+    ordinary = system.people(ORDINARY, 1) if system.own.copier else []
+    strangers = [*ordinary, other_invited, *system.people(DIRECT, 1)]  # a gRPC request names the owner's user id
+    callers = strangers if credentials == _OTHER_CUSTOMER else owners
+    # Anybody may open a listing, unless they send an invalid token.
+    operations = [CHANGE, REMOVE] if credentials in (_OTHER_CUSTOMER, "no sign-in") else [OPEN, CHANGE, REMOVE]
+    requests: list[InvalidRequest] = []
+    for caller in callers:
+        backend = "the listings service" if caller.direct else "the monolith"
+        if credentials == _OTHER_CUSTOMER:
+            if_accepted = f"a customer was able to change another seller's listing through {backend}"
+        else:
+            if_accepted = f"{credentials} was accepted by {backend}"
+        for operation in operations:
+            request = caller.call(operation, listing)
+            (response,) = system.ask([(caller, request)], token=_build_token(system, caller, credentials))
+            description = f"the request to {operation} a listing with {credentials}"
+            requests.append(InvalidRequest(description, response, if_accepted))
+    find_changes = _build_change_detector(system, listing)
+    return InvalidRequests(f"Changing a listing with {credentials}", requests, find_changes, _REPLICATION_WAIT_S)
 
 
-def _token(system: Marketplace, who: Person, what: str) -> str:
-    """What somebody comes with; empty: nothing."""
-    if what in (_STRANGER, _ELSEWHERE):
-        return system.sign_in(who, **({"iss": "somebody-else"} if what == _ELSEWHERE else {}))
-    forge = jwt.FORGERIES[what]
-    return forge(system.sign_in(who), system.secret(system.own.signing_key), system.cluster.now()) if forge else ""
+def _build_token(system: Marketplace, person: Person, credentials: str) -> str:
+    """Return a token of the kind that `credentials` names, or an empty string if none should be sent."""
+    if credentials == _OTHER_CUSTOMER:
+        return system.sign_in(person)
+    if credentials == _OTHER_ISSUER:
+        return system.sign_in(person, iss="somebody-else")
+    forge = jwt.FORGERIES[credentials]
+    return forge(system.sign_in(person), system.secret(system.own.signing_key), system.cluster.now()) if forge else ""
 
 
-def _watch(system: Marketplace, one: Listing) -> Any:
-    """What is stored of a listing on either side, beside what it should be."""
+def _build_change_detector(system: Marketplace, listing: Listing) -> Callable[[], Sequence[str]]:
+    """Return a function that describes how the rows in the databases differ from `listing`."""
 
-    def changes() -> Sequence[str]:
-        found = []
-        for side in TABLES if system.own.copier else [LISTINGS]:
-            table = TABLES[side]
-            rows = system.stored(side, f"SELECT * FROM {table} WHERE id = %s AND NOT is_deleted", one.id)  # noqa: S608
-            found += [f"{side}: {text}" for row in rows for text in differences(one.told, row, list(one.told))]
-            found += [] if rows else [f"the listing is gone from the {side}"]
-        return found
+    def find_changes() -> Sequence[str]:
+        changes: list[str] = []
+        sides = list(TABLES) if system.own.copier else [LISTINGS]
+        for side in sides:
+            query = f"SELECT * FROM {TABLES[side]} WHERE id = %s AND NOT is_deleted"  # noqa: S608
+            rows = system.stored(side, query, listing.id)
+            for row in rows:
+                changes.extend(f"{side}: {change}" for change in differences(listing.told, row, list(listing.told)))
+            if not rows:
+                changes.append(f"the listing is gone from the {side}")
+        return changes
 
-    return changes
+    return find_changes
 
 
-# By the words of the feature: what makes a good listing one with this mistake.
+# For each mistake that a feature can name, the fields that it overrides in a valid listing.
 _MISTAKES: Mapping[str, Mapping[str, Any]] = {
     "no title": {"title": ""},
     "a title of one letter": {"title": "L"},
@@ -84,46 +105,54 @@ _MISTAKES: Mapping[str, Mapping[str, Any]] = {
 
 
 def enter_mistakes(world: World, table: Any) -> InvalidRequests:
-    """A seller publishes a listing with each mistake of the table, on either side and past the monolith."""
-    system, tried = market_of(world), list[InvalidRequest]()
+    """Try to publish a listing with each mistake in the table, and return the responses.
+
+    Each is sent to the monolith, to the listings service through the monolith, and to the listings service directly.
+    """
+    system = market_of(world)
+    requests: list[InvalidRequest] = []
     demand_open(system.profile, "copier")
-    mark = f"With a mistake, by {world.scenario} of {system.run}"
-    for name in mistakes_of(table, _MISTAKES):
-        for (who,) in (system.people(kind, 1) for kind in (ORDINARY, INVITED, DIRECT)):
-            call = who.call(PUBLISH, Listing(0, f"{TITLE} 1", PRICE, who.number, mark))
-            (answer,) = system.ask([(who, replace(call, body={**call.body, **_MISTAKES[name]}))])
-            tried.append(InvalidRequest(f"a listing with {name}", answer))
+    marker = f"With a mistake, by {world.scenario} of {system.run}"
+    for mistake in mistakes_of(table, _MISTAKES):
+        for kind in (ORDINARY, INVITED, DIRECT):
+            (seller,) = system.people(kind, 1)
+            request = seller.call(PUBLISH, Listing(0, f"{TITLE} 1", PRICE, seller.number, marker))
+            (response,) = system.ask([(seller, replace(request, body={**request.body, **_MISTAKES[mistake]}))])
+            requests.append(InvalidRequest(f"a listing with {mistake}", response))
 
-    def changes() -> Sequence[str]:
-        found = {
-            side: len(system.stored(side, f"SELECT id FROM {name} WHERE description = %s", mark))  # noqa: S608
-            for side, name in TABLES.items()
-        }
-        return [
-            f"{number} listings with a mistake are stored in the {side}" for side, number in found.items() if number
-        ]
+    def find_stored_listings() -> Sequence[str]:
+        problems: list[str] = []
+        for side, table_name in TABLES.items():
+            rows = system.stored(side, f"SELECT id FROM {table_name} WHERE description = %s", marker)  # noqa: S608
+            if rows:
+                problems.append(f"{len(rows)} invalid listings were stored in the {side}")
+        return problems
 
-    return InvalidRequests("A listing with a mistake", tried, changes, _SETTLED_S)
+    return InvalidRequests("An invalid listing", requests, find_stored_listings, _REPLICATION_WAIT_S)
 
 
-def _digest(token: str) -> str:
-    """As the fault proxy tells a sign-in that it has seen."""
-    return hashlib.sha256(f"Bearer {token}".encode()).hexdigest()[:_DIGITS]
+def _token_digest(token: str) -> str:
+    """Return the short SHA-256 digest that the fault proxy logs in place of this token."""
+    return hashlib.sha256(f"Bearer {token}".encode()).hexdigest()[:_DIGEST_LENGTH]
 
 
 def demand_passed_on(world: World) -> None:
-    """Raises Broken unless the fault proxy has seen the sign-in of each customer on its way to the listings service."""
+    """Raise Broken unless the fault proxy saw the monolith forward each customer's token to the listings service."""
     system, visits = market_of(world), world.things.get(Visits).visits
-    given = {one.answer.request_id: _digest(system.sign_in(one.who)) for one in visits}
-    if not given:
-        raise Unknown("nobody came whose sign-in could have been passed on")
+    sent_digests = {visit.answer.request_id: _token_digest(system.sign_in(visit.who)) for visit in visits}
+    if not sent_digests:
+        raise Unknown("no requests were made, so holdfast cannot check that tokens are forwarded")
 
-    def look(_: Deadline) -> Mapping[str, str]:
+    def read_forwarded_digests(_: Deadline) -> Mapping[str, str]:
         calls = ProxiedCalls(LISTINGS).recorded(world.installation)
-        return {call["request_id"]: call["token"] for call in calls if call["request_id"] in given}
+        return {call["request_id"]: call["token"] for call in calls if call["request_id"] in sent_digests}
 
-    def complaints(seen: Mapping[str, str]) -> list[str]:
-        return [] if seen == given else [f"the customer's sign-in did not arrive at the {LISTINGS}"]
+    def complaints(forwarded_digests: Mapping[str, str]) -> list[str]:
+        if forwarded_digests == sent_digests:
+            return []
+        return [f"the customer's token was not forwarded to the {LISTINGS}"]
 
-    matcher: ComplaintMatcher[Mapping[str, str]] = without_complaints("each customer's own sign-in", complaints)
-    world.eventually(look, matcher, _WRITTEN_S, f"The {LISTINGS} does not know who the customer is")
+    matcher: ComplaintMatcher[Mapping[str, str]] = without_complaints("each customer's own token", complaints)
+    world.eventually(
+        read_forwarded_digests, matcher, _LOG_TIMEOUT_S, f"The {LISTINGS} does not know who the customer is"
+    )

@@ -1,4 +1,4 @@
-"""What holdfast needs to know of svetu."""
+"""Registers svetu with holdfast: its profile section, installation class, step vocabulary and step files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What people do at the marketplace: whom they are served by, and whether they get the listing that they mean."""
+"""Sends users' requests to the marketplace, and checks which backend served them and which listing they got."""
 
 from __future__ import annotations
 
@@ -31,36 +31,42 @@ from holdfast_examples.svetu.binding.api import (
 from holdfast_examples.svetu.binding.market import ORDINARY, TABLES, Marketplace, Person, market_of
 from holdfast_examples.svetu.binding.reasons import REASONS, UNCERTAIN
 
-# Of a listing that is not simply one's own, or any.
-_UNKNOWN, _PICTURED, _OF_SHOP, _FOREIGN, _MISTAKEN = "unknown", "with pictures", "of a shop", "foreign", "mistaken"
-# What people do, in the words of the features: requests one after the other, and which listing is meant.
+# Special kinds of listing that an action can target. The default, "", is the user's own listing or any for sale.
+_UNKNOWN, _WITH_PICTURES, _OF_SHOP, _OF_OTHER_SELLER, _INVALID = (
+    "unknown",
+    "with pictures",
+    "of a shop",
+    "foreign",
+    "mistaken",
+)
+# For each action that the features name: its operations in order, and the kind of listing that it targets.
 DEEDS: Mapping[str, tuple[Sequence[str], str]] = {
     "open a listing": ([OPEN], ""),
     "open five listings": ([OPEN] * 5, ""),
     "open an unknown listing": ([OPEN], _UNKNOWN),
-    "open a listing with pictures": ([OPEN], _PICTURED),
+    "open a listing with pictures": ([OPEN], _WITH_PICTURES),
     "open a listing of a shop": ([OPEN], _OF_SHOP),
     "open and search for a listing": ([OPEN, SEARCH], ""),
     "ask for the listings of a seller": ([LIST], ""),
     "search for a listing": ([SEARCH], ""),
     "publish a listing": ([PUBLISH], ""),
-    "publish a listing without a price": ([PUBLISH], _MISTAKEN),
+    "publish a listing without a price": ([PUBLISH], _INVALID),
     "change a listing": ([CHANGE], ""),
-    "change a listing of somebody else": ([CHANGE], _FOREIGN),
+    "change a listing of somebody else": ([CHANGE], _OF_OTHER_SELLER),
     "change, remove and publish a listing": ([CHANGE, REMOVE, PUBLISH], ""),
     "remove a listing": ([REMOVE], ""),
     "publish, open, search for, change and remove a listing": ([PUBLISH, OPEN, SEARCH, CHANGE, REMOVE], ""),
 }
-OTHER_PICTURES = "the pictures of a listing stand in another order on the other side, or are others"
-_WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows; usually well below one
-_SHOWN = 5  # customers that show the pattern
-_WHY_HELPED = {"breaker_open": "the circuit breaker is open", "unavailable": "it cannot be reached"}
-_NOBODYS = 999_999_999  # number of a listing: the monolith counts from 1, the listings service from 1,000,000,000
+OTHER_PICTURES = "a listing's pictures or their order differ between the two backends"
+_LOG_TIMEOUT_S = 10.0  # a line usually appears in the pod's log in well under a second
+_MAX_EXAMPLES = 5
+_FALLBACK_REASONS = {"breaker_open": "the circuit breaker is open", "unavailable": "the service is unreachable"}
+_UNUSED_LISTING_ID = 999_999_999  # the monolith's ids start at 1, and those of the listings service at 1,000,000,000
 
 
 @dataclass(frozen=True, slots=True)
 class Visit:
-    """One request: who made it, of what kind it was, and the listing that was meant."""
+    """One user's request for an operation on a listing, with its response."""
 
     who: Person
     deed: str
@@ -69,174 +75,245 @@ class Visit:
 
     @property
     def side(self) -> str:
-        """Who has answered; empty when nobody says so."""
+        """The backend that served the request, or an empty string if the response does not say."""
         return LISTINGS if self.who.direct else api.SIDES.get(self.answer.headers.get(api.SIDE, ""), "")
 
     def wrong(self) -> list[str]:
-        """Why this is not the answer that was to come."""
+        """Return a message for each way in which the response is wrong. The list is empty if it is correct."""
         if not self.answer.status:
-            asked = LISTINGS if self.who.direct else MONOLITH
-            return [f"the {asked} does not answer at its address: {self.answer.describe_error()}"]
-        if self.answer.status not in (200, 201):  # the statuses that mean "done"
-            return [f"{self.answer.path} was answered {self.answer.status}: {self.answer.describe_error()}"]
+            backend = LISTINGS if self.who.direct else MONOLITH
+            return [f"the {backend} did not respond: {self.answer.describe_error()}"]
+        if self.answer.status not in (200, 201):
+            return [f"{self.answer.path} returned {self.answer.status}: {self.answer.describe_error()}"]
         if self.deed not in READS:
             return []
-        found = {int(one.get("id", 0)): one for one in api.shown(self.answer)}
-        if self.listing.id not in found:
-            if not any(found):
-                return [f"an outage looked like an empty success, or a listing is not found: {self.listing.id}"]
+        returned = {int(listing.get("id", 0)): listing for listing in api.shown(self.answer)}
+        if self.listing.id not in returned:
+            if not any(returned):
+                return [
+                    f"the response for listing {self.listing.id} was successful but empty, which may hide an outage"
+                ]
             if self.deed != OPEN:
-                return [f"listing {self.listing.id} is not among those that are found"]
-            told = ", ".join(f"{number}" for number in found)
-            return [f"customers got the listings that others had asked for: {told} instead of {self.listing.id}"]
-        shown, wanted = found[self.listing.id], list(self.listing.pictures)
-        other = [OTHER_PICTURES] if wanted and api.pictures_of(shown) != wanted else []
-        return [*other, *differences(self.listing.told, shown, list(self.listing.told))]
+                return [f"listing {self.listing.id} is missing from the results"]
+            returned_ids = ", ".join(map(str, returned))
+            return [f"a customer got the wrong listing: {returned_ids} instead of {self.listing.id}"]
+
+        actual = returned[self.listing.id]
+        problems: list[str] = []
+        if self.listing.pictures and api.pictures_of(actual) != list(self.listing.pictures):
+            problems.append(OTHER_PICTURES)
+        problems.extend(differences(self.listing.told, actual, list(self.listing.told)))
+        return problems
 
 
 @dataclass(frozen=True, slots=True)
 class Visits(RequestBatch):
-    """What several people did at one time."""
+    """The requests that users made in one step, with their responses."""
 
     visits: Sequence[Visit] = ()
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
-        """See Forbidden: whoever was to be refused must not get an empty success."""
-        empty = [one for one in self.visits if one.answer.status == 200 and one.deed in READS]
-        told = ["a missing listing or an outage looked like an empty success"] if empty else []
-        published = [one for one in self.visits if one.answer.status == 201 and one.side == MONOLITH]
-        if published and reason is REASONS[UNCERTAIN]:
-            told.append("one act of publishing created two listings: the monolith published it once more")
-        return [*told, *super(Visits, self).complaints(reason)]
+        """Return messages about the requests that should have been rejected for this reason, but were not."""
+        problems: list[str] = []
+        if any(visit.answer.status == 200 and visit.deed in READS for visit in self.visits):
+            problems.append("a read returned 200 instead of an error, which hides a missing listing or an outage")
+        published_by_monolith = any(visit.answer.status == 201 and visit.side == MONOLITH for visit in self.visits)
+        if published_by_monolith and reason is REASONS[UNCERTAIN]:
+            problems.append("publishing a listing once created a duplicate: the monolith published it again")
+        return [*problems, *super(Visits, self).complaints(reason)]
 
     def beside_stored(self, world: World) -> Comparison:
-        """See Confirmed: in the database of whoever has confirmed it, at once."""
-        if not all(one.who.direct for one in self.visits):
+        """Compare each confirmed change with the database of the backend that confirmed it, without waiting."""
+        if not all(visit.who.direct for visit in self.visits):
             demand_open(world.installation.profile, "side_headers")
-        expect(self, are_right(), "It was not confirmed")
-        system, found = market_of(world), []
-        for one in self.visits:
-            rows = system.stored(one.side, f"SELECT * FROM {TABLES[one.side]} WHERE id = %s", one.listing.id)  # noqa: S608
-            if [bool(row["is_deleted"]) for row in rows] != [one.listing.removed]:
-                found.append(f"{one.deed}: a listing was confirmed before it was stored")
-            wanted = {**one.listing.told, "user_id": one.listing.seller}
-            found += [text for row in rows for text in differences(wanted, row, list(wanted))]
-        return Comparison("the listing", found)
+        expect(self, are_right(), "The marketplace did not confirm the request")
+        system = market_of(world)
+        problems: list[str] = []
+        for visit in self.visits:
+            query = f"SELECT * FROM {TABLES[visit.side]} WHERE id = %s"  # noqa: S608
+            rows = system.stored(visit.side, query, visit.listing.id)
+            if [bool(row["is_deleted"]) for row in rows] != [visit.listing.removed]:
+                problems.append(f"{visit.deed}: a listing was confirmed before it was stored")
+            expected = {**visit.listing.told, "user_id": visit.listing.seller}
+            for row in rows:
+                problems.extend(differences(expected, row, list(expected)))
+        return Comparison("the listing", problems)
 
 
-def come(world: World, people: Sequence[Person], what: str, at_once: int = 1) -> Visits:
-    """Each of these people does this with a listing of their own, or with any when they have published none."""
-    (deeds, which), system = DEEDS[what], market_of(world)
-    visits, own = list[Visit](), list[Listing]()
-    for turn, deed in enumerate(deeds):
-        # Somebody else's is searched for: a new listing may take some seconds until it is found.
-        meant = own if own and deed not in (SEARCH, PUBLISH) else _meant(system, people, deed, which, turn)
-        meant = [replace(one, price=one.price + 1) for one in meant] if deed == CHANGE else meant
-        visits += (done := _send(system, list(zip(people, meant, strict=True)), deed, which, at_once))
-        own = own if deed in READS else [one.listing for one in done]
-    return Visits(f"The request to {what}", [one.answer for one in visits], visits)
+def come(world: World, people: Sequence[Person], action: str, at_once: int = 1) -> Visits:
+    """Perform an action from `DEEDS` as each user, `at_once` at a time, and return the requests and responses.
+
+    Users work on their own listing. One who has none reads any that is for sale, or publishes one to change.
+    """
+    operations, listing_kind = DEEDS[action]
+    system = market_of(world)
+    visits: list[Visit] = []
+    last_written: list[Listing] = []
+    for turn, operation in enumerate(operations):
+        # A search is for another seller's listing, because a new one can take a few seconds to be indexed.
+        if last_written and operation not in (SEARCH, PUBLISH):
+            listings = last_written
+        else:
+            listings = _choose_listings(system, people, operation, listing_kind, turn)
+        if operation == CHANGE:
+            listings = [replace(listing, price=listing.price + 1) for listing in listings]
+        targets = list(zip(people, listings, strict=True))
+        new_visits = _send_requests(system, targets, operation, listing_kind, at_once)
+        visits.extend(new_visits)
+        if operation not in READS:
+            last_written = [visit.listing for visit in new_visits]
+    return Visits(f"The request to {action}", [visit.answer for visit in visits], visits)
 
 
 def again(world: World) -> Visits:
-    """Whoever was here last does the same once more, with the same listing."""
+    """Repeat the scenario's latest requests, with the same users and listings."""
     demand_open(world.installation.profile, "publish_keys")
-    system, last = market_of(world), world.things.get(Visits)
-    visits = [one for seen in last.visits for one in _send(system, [(seen.who, seen.listing)], seen.deed)]
-    return replace(last, answers=[one.answer for one in visits], visits=visits)
+    system = market_of(world)
+    previous = world.things.get(Visits)
+    repeated: list[Visit] = []
+    for visit in previous.visits:
+        repeated.extend(_send_requests(system, [(visit.who, visit.listing)], visit.deed))
+    return replace(previous, answers=[visit.answer for visit in repeated], visits=repeated)
 
 
-def _send(
-    system: Marketplace, asked: Sequence[tuple[Person, Listing]], deed: str, which: str = "", at_once: int = 1
+def _send_requests(
+    system: Marketplace,
+    targets: Sequence[tuple[Person, Listing]],
+    operation: str,
+    listing_kind: str = "",
+    at_once: int = 1,
 ) -> list[Visit]:
-    calls = [(who, who.call(deed, one)) for who, one in asked]
-    visits = []
-    for (who, one), answer in zip(asked, system.ask(calls, at_once), strict=True):
-        number = int(api.shown(answer)[0].get("id", 0)) if deed == PUBLISH else one.id
-        done = Visit(who, deed, replace(one, id=number, removed=deed == REMOVE), answer)
-        if deed not in READS and which != _FOREIGN and not done.wrong():
-            system.keep(who, done.listing)
-        visits.append(done)
+    """Send the operation for each (user, listing), and record the listing's new state after a successful write."""
+    requests = [(person, person.call(operation, listing)) for person, listing in targets]
+    visits: list[Visit] = []
+    for (person, listing), response in zip(targets, system.ask(requests, at_once), strict=True):
+        listing_id = int(api.shown(response)[0].get("id", 0)) if operation == PUBLISH else listing.id
+        visit = Visit(person, operation, replace(listing, id=listing_id, removed=operation == REMOVE), response)
+        if operation not in READS and listing_kind != _OF_OTHER_SELLER and not visit.wrong():
+            system.keep(person, visit.listing)
+        visits.append(visit)
     return visits
 
 
-def _meant(system: Marketplace, people: Sequence[Person], deed: str, which: str, turn: int) -> list[Listing]:
-    """The listing of each."""
-    if deed == PUBLISH:
-        new = [api.new_listing(who.number) for who in people]
-        return [replace(one, price=Decimal(0)) for one in new] if which == _MISTAKEN else new
-    if which == _UNKNOWN:
-        return [Listing(_NOBODYS, "", Decimal(1), 0) for _ in people]
-    if which == _FOREIGN:  # the suite's own all the same: it may be changed after all
+def _choose_listings(
+    system: Marketplace, people: Sequence[Person], operation: str, listing_kind: str, offset: int
+) -> list[Listing]:
+    """Return a listing for each user to perform the operation on, publishing one first where necessary.
+
+    `offset` rotates the choice among the listings for sale, so that consecutive reads open different ones.
+    """
+    if operation == PUBLISH:
+        new_listings = [api.new_listing(person.number) for person in people]
+        if listing_kind == _INVALID:
+            return [replace(listing, price=Decimal(0)) for listing in new_listings]
+        return new_listings
+    if listing_kind == _UNKNOWN:
+        return [Listing(_UNUSED_LISTING_ID, "", Decimal(1), 0) for _ in people]
+    if listing_kind == _OF_OTHER_SELLER:  # use a test listing, in case the marketplace wrongly allows the change
         demand_open(system.profile, "copier")
         return [system.settled_listing(system.people(ORDINARY, 1)[0])] * len(people)
-    own = {who: one for who, one in system.published.items() if not (one.removed or which or deed == SEARCH)}
-    if deed in READS:
-        direct = all(who.direct for who in people)
-        others = system.for_sale(with_pictures=which == _PICTURED, of_shops=which == _OF_SHOP, direct=direct)
-        return [own.get(who) or others[(number + turn) % len(others)] for number, who in enumerate(people)]
-    return [own.pop(who) if who in own else system.settled_listing(who) for who in people]  # who comes twice needs two
+
+    by_seller: dict[Person, Listing] = {}
+    if not listing_kind and operation != SEARCH:
+        by_seller = {seller: listing for seller, listing in system.published.items() if not listing.removed}
+    if operation in READS:
+        direct = all(person.direct for person in people)
+        for_sale = system.for_sale(
+            with_pictures=listing_kind == _WITH_PICTURES, of_shops=listing_kind == _OF_SHOP, direct=direct
+        )
+        return [by_seller.get(person) or for_sale[index % len(for_sale)] for index, person in enumerate(people, offset)]
+    # Use each listing only once: a user who appears twice needs two.
+    return [by_seller.pop(person) if person in by_seller else system.settled_listing(person) for person in people]
 
 
 def are_right() -> ComplaintMatcher[Visits]:
-    """Matches when everybody got the listing that was meant, or had the change of it confirmed."""
+    """Match if every read returned the requested listing, and every write was confirmed."""
 
-    def complaints(seen: Visits) -> list[str]:
-        return [text for one in seen.visits for text in one.wrong()] if seen.visits else ["nobody came"]
+    def complaints(batch: Visits) -> list[str]:
+        if not batch.visits:
+            return ["no requests were made"]
+        problems: list[str] = []
+        for visit in batch.visits:
+            problems.extend(visit.wrong())
+        return problems
 
-    return without_complaints("the right listing for everybody", complaints)
+    return without_complaints("the right listing for every user", complaints)
 
 
 def are_served_by(side: str) -> ComplaintMatcher[Visits]:
-    """Matches when this side has answered everybody, and well."""
-    right = are_right().complaints
-    return without_complaints(f"every answer by the {side}", lambda seen: [*_by_others(seen, side), *right(seen)])
+    """Match if this backend served every request, and every response is correct."""
+
+    def complaints(batch: Visits) -> list[str]:
+        return [*_routing_problems(batch, side), *are_right().complaints(batch)]
+
+    return without_complaints(f"every response from the {side}", complaints)
 
 
-def _by_others(seen: Visits, side: str) -> list[str]:
-    others = [one for one in seen.visits if one.side != side]
-    why = {_WHY_HELPED.get(told, told) for one in others if (told := one.answer.headers.get(api.HELPED))}
-    helped = [f"the monolith answered in place of the listings service: {', '.join(sorted(why))}"] if why else []
-    who = sorted({f"{one.who.number} by the {one.side or 'nobody'}" for one in others})
-    return [*helped, *([f"customers were served by another side: {', '.join(who[:_SHOWN])}"] if who else [])]
+def _routing_problems(batch: Visits, expected_side: str) -> list[str]:
+    """Return messages about the requests that the expected backend did not serve, with any fallback reasons."""
+    fallback_reasons: set[str] = set()
+    misrouted: set[str] = set()
+    for visit in batch.visits:
+        if visit.side == expected_side:
+            continue
+        if reason := visit.answer.headers.get(api.HELPED):
+            fallback_reasons.add(_FALLBACK_REASONS.get(reason, reason))
+        backend = f"the {visit.side}" if visit.side else "an unknown backend"
+        misrouted.add(f"user {visit.who.number} by {backend}")
+
+    problems: list[str] = []
+    if fallback_reasons:
+        reasons = ", ".join(sorted(fallback_reasons))
+        problems.append(f"the monolith responded in place of the listings service: {reasons}")
+    if misrouted:
+        examples = ", ".join(sorted(misrouted)[:_MAX_EXAMPLES])
+        problems.append(f"customers were served by the wrong backend: {examples}")
+    return problems
 
 
 def demand_side(world: World, side: str) -> None:
-    """Raises Broken unless this side has answered everybody: by the answers, and by the log of the listings service."""
-    system, seen = world.installation, world.things.get(Visits)
+    """Raise Broken unless the responses and the listings service's log show that this backend served every request."""
+    system, batch = world.installation, world.things.get(Visits)
     demand_open(system.profile, "side_headers", "market_telemetry")
     if side == MONOLITH:
-        reason = "Requests reached the listings service although the roll-out does not allow it"
-        telemetry.require_not_logged(system, seen, LISTINGS, reason)
-    expect(seen, are_served_by(side), f"Not everybody was served by the {side}")
+        headline = "Requests reached the listings service although the rollout does not allow it"
+        telemetry.require_not_logged(system, batch, LISTINGS, headline)
+    expect(batch, are_served_by(side), f"Not every customer was served by the {side}")
     if side == LISTINGS:
         telemetry.require_logged(world, LISTINGS)
 
 
 def demand_asked_once(world: World) -> None:
-    """Raises Broken unless the listings service has given each answer, whatever it says, and was asked once for it."""
+    """Raise Broken unless each request led to exactly one call to the listings service, and to no fallback.
+
+    It does not matter whether the service accepted or rejected the request.
+    """
     demand_open(world.installation.profile, "side_headers", "market_telemetry")
-    system, seen = market_of(world), world.things.get(Visits)
-    itself: ComplaintMatcher[Visits] = without_complaints("its own answers", lambda seen: _by_others(seen, LISTINGS))
-    expect(seen, itself, "Refused requests were taken for failures of the listings service")
+    system, batch = market_of(world), world.things.get(Visits)
+    no_fallback: ComplaintMatcher[Visits] = without_complaints(
+        "every response from the listings service", lambda visits: _routing_problems(visits, LISTINGS)
+    )
+    expect(batch, no_fallback, "The monolith treated rejected requests as failures of the listings service")
 
-    def look(_: Deadline) -> list[int]:
+    def distinct_call_counts(_: Deadline) -> list[int]:
         calls = Counter(line.get("request_id") for line in system.events(LISTINGS, "call"))
-        return sorted({calls[one] for one in seen.ids})
+        return sorted({calls[request_id] for request_id in batch.ids})
 
-    world.eventually(look, equal_to([1]), _WRITTEN_S, "The listings service was not called once for each request")
+    headline = "The listings service was not called exactly once for each request"
+    world.eventually(distinct_call_counts, equal_to([1]), _LOG_TIMEOUT_S, headline)
 
 
 def demand_from_index(world: World) -> None:
-    """Raises Broken unless the index has answered each of the latest searches."""
+    """Raise Broken unless each of the latest searches used the search index."""
     demand_open(world.installation.profile, "search_index")
-    expect(world.things.get(Visits), come_from_index(), "The search does without its index")
+    expect(world.things.get(Visits), come_from_index(), "The listings service searches without its index")
 
 
 def come_from_index() -> ComplaintMatcher[Visits]:
-    """Matches when the listings service says of each search that its index has answered it."""
+    """Match if the X-Search-Source header of every search response says that the index was used."""
 
-    def complaints(seen: Visits) -> list[str]:
-        sources = {one.answer.headers.get("x-search-source") for one in seen.visits if one.deed == SEARCH}
-        return [] if sources == {"index"} else ["the search index was not asked"]
+    def complaints(batch: Visits) -> list[str]:
+        sources = {visit.answer.headers.get("x-search-source") for visit in batch.visits if visit.deed == SEARCH}
+        return [] if sources == {"index"} else ["the search index was not used"]
 
-    return without_complaints("answers from the search index", complaints)
+    return without_complaints("results from the search index", complaints)

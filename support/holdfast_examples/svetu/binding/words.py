@@ -1,4 +1,4 @@
-"""What only the marketplace's features say: for each kind of gap in a sentence the words, and what they stand for."""
+"""The marketplace's step vocabulary: for each parameter type, the phrases that it accepts and their values."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from functools import partial
 
 from holdfast_examples.svetu.binding import customers, market, readiness, reasons, rollout, signed_in, visits
 
-# One of each kind of people, several of them, and what the kind is called in the code.
+# For each kind of user: (singular phrase, plural phrase, kind).
 _PEOPLE = (
     ("an ordinary customer", "ordinary customers", market.ORDINARY),
     ("an invited customer", "invited customers", market.INVITED),
@@ -19,12 +19,13 @@ _PEOPLE = (
 )
 
 
-def _of_one(deed: str) -> str:
-    """What somebody does, from what several people do."""
-    return re.sub(r"(search|publish)\b", r"\1es", re.sub(r"(ask|open|change|remove)\b", r"\1s", deed))
+def _third_person_singular(action: str) -> str:
+    """Conjugate the verbs of an action for a single user: "open a listing" becomes "opens a listing"."""
+    action = re.sub(r"(ask|open|change|remove)\b", r"\1s", action)
+    return re.sub(r"(search|publish)\b", r"\1es", action)
 
 
-# Words that stand for themselves are listed without a meaning.
+# Where the phrases are a list and not a mapping, each phrase is its own value.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subject": {
         "the readiness of the marketplace": readiness.look_up,
@@ -39,14 +40,14 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Thing": {"listing": visits.Visits},
     "Pretence": {"tries to change the listing of a seller": signed_in.pretend},
     "Credentials": signed_in.CREDENTIALS,
-    "Who": {one: kind for one, _, kind in _PEOPLE},
-    "People": {several: kind for _, several, kind in _PEOPLE} | {"people of every kind": market.MIXED},
-    "Deed": {_of_one(deed): deed for deed in visits.DEEDS},
+    "Who": {singular: kind for singular, _, kind in _PEOPLE},
+    "People": {plural: kind for _, plural, kind in _PEOPLE} | {"people of every kind": market.MIXED},
+    "Deed": {_third_person_singular(action): action for action in visits.DEEDS},
     "Deeds": list(visits.DEEDS),
     "Stage": rollout.STAGES,
 }
 
-# Parameter type -> wording of release 15a9604 -> today's. The former still parses, and is not listed.
+# For each parameter type, the phrases of release 15a9604 and their replacements. Old ones parse, but are not listed.
 FORMERLY: Mapping[str, Mapping[str, str]] = {
     "Reason": {
         "nobody can tell at the moment": "the listing cannot be looked up at the moment",

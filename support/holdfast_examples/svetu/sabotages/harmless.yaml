@@ -1,11 +1,11 @@
-# Changes that break no promise: the whole suite stays green. Same form as catalogue.yaml.
+# Changes that break no promise, so every scenario must still pass. The format is that of catalogue.yaml.
 - id: SV-H-01
   kind: fresh
-  change: "names: another namespace, all objects with the prefix b-, other labels; a profile beside it"
+  change: "names: another namespace, all objects with the prefix b-, other labels, and a matching profile"
   must_fail: []
 - id: SV-H-02
   kind: live
-  change: "instances: two of the monolith and two of the listings service"
+  change: "replicas: two of the monolith and two of the listings service"
   must_fail: []
   steps:
     - patch: {kind: deployment, name: monolith, body: {spec: {replicas: 2}}}
@@ -13,14 +13,14 @@
   restart: [Deployment/listings, Deployment/monolith]
 - id: SV-H-03
   kind: live
-  change: "slow machine: each answer 20 ms later, each start 5 s later"
+  change: "slow node: each response takes 20 ms longer, and each startup 5 s longer"
   must_fail: []
   steps:
     - patch: {kind: configmap, name: svetu-common, body: {data: {RESPONSE_DELAY_MS: "20", START_DELAY_S: "5"}}}
   restart: [Deployment/listings, Deployment/monolith, Deployment/listings-sync]
 - id: SV-H-04
   kind: live
-  change: "talkative: each JSON object begins with a field that nobody asked for, and the log has every detail"
+  change: "verbose: each JSON object starts with an unexpected field, and the log level is DEBUG"
   must_fail: []
   steps:
     - patch: {kind: configmap, name: svetu-common, body: {data: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}}

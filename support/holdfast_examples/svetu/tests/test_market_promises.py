@@ -1,4 +1,4 @@
-"""What the marketplace promises is told from what breaks it, each time with the cause."""
+"""The marketplace's matchers tell a kept promise from a broken one, and name the cause."""
 
 from __future__ import annotations
 
@@ -51,8 +51,9 @@ def refusal(status: int, code: str) -> HttpResponse:
     return answer({"error": {"code": code, "message": "This cannot be done."}}, status)
 
 
-def visit(came: HttpResponse, deed: str = api.OPEN, who: Person = ANNA, listing: Listing = LAMP) -> Visits:
-    return Visits("To open a listing", [came], [Visit(who, deed, listing, came)])
+def visit(response: HttpResponse, deed: str = api.OPEN, who: Person = ANNA, listing: Listing = LAMP) -> Visits:
+    """Return a batch of one request that got this response."""
+    return Visits("To open a listing", [response], [Visit(who, deed, listing, response)])
 
 
 RIGHT = visit(answer({"success": True, "data": PAGE}))
@@ -64,39 +65,42 @@ HELPED = visit(HttpResponse("GET", "/x", 200, json.dumps({"data": PAGE}), {"x-fa
 
 
 def searched(source: str) -> Visits:
+    """Return a direct search whose response names this X-Search-Source."""
     return visit(HttpResponse("gRPC", "SearchListings", 200, "{}", {"x-search-source": source}), api.SEARCH, DIRECT)
 
 
-# What people get
+# Responses
 
 
 @pytest.mark.parametrize(
-    ("seen", "words"),
+    ("actual", "message"),
     [
-        (OTHERS, "customers got the listings that others had asked for: 6 instead of 5"),
-        (visit(answer({"listing": {"id": "0"}}), who=DIRECT), "an outage looked like an empty success"),
-        (visit(answer({"data": []}), api.SEARCH), "an outage looked like an empty success"),
+        (OTHERS, "a customer got the wrong listing: 6 instead of 5"),
+        (visit(answer({"listing": {"id": "0"}}), who=DIRECT), "was successful but empty, which may hide an outage"),
+        (visit(answer({"data": []}), api.SEARCH), "was successful but empty, which may hide an outage"),
         (visit(answer({"data": PAGE | {"price": "45.00"}})), "price is 45.00 instead of 45.5"),
-        (visit(refusal(503, "temporarily_unavailable")), "was answered 503: temporarily_unavailable"),
-        (visit(answer({"data": PAGE | {"images": PICTURES[::-1]}}), listing=PICTURED), "stand in another order"),
-        (visit(answer({"data": [PAGE | {"id": 6}]}), api.SEARCH), "listing 5 is not among those that are found"),
-        (Visits("Nobody", []), "nobody came"),
+        (visit(refusal(503, "temporarily_unavailable")), "returned 503: temporarily_unavailable"),
+        (visit(answer({"data": PAGE | {"images": PICTURES[::-1]}}), listing=PICTURED), "or their order differ"),
+        (visit(answer({"data": [PAGE | {"id": 6}]}), api.SEARCH), "listing 5 is missing from the results"),
+        (Visits("Nobody", []), "no requests were made"),
     ],
 )
-def test_a_wrong_listing_says_what_is_wrong(seen: Visits, words: str) -> None:
+def test_a_wrong_listing_says_what_is_wrong(actual: Visits, message: str) -> None:
     right = visits.are_right()
     assert right.matches(RIGHT)
     assert right.matches(visit(answer({"data": PAGE | {"images": PICTURES}}), listing=PICTURED))
     assert right.matches(visit(answer({"listing": PAGE | {"id": "5", "price": 45.5}}), who=DIRECT))
     assert right.matches(visit(answer({"success": True}), api.CHANGE))
-    assert words in mismatch(right, seen)
+    assert message in mismatch(right, actual)
 
 
-def test_who_has_served_somebody_is_told_by_the_answer() -> None:
+def test_the_response_headers_identify_the_backend() -> None:
     assert visits.are_served_by(LISTINGS).matches(RIGHT)
     assert visits.are_served_by(MONOLITH).matches(BY_MONOLITH)
     assert "7 by the monolith" in mismatch(visits.are_served_by(LISTINGS), BY_MONOLITH)
-    assert "in place of the listings service: it cannot be reached" in mismatch(visits.are_served_by(LISTINGS), HELPED)
+    assert "in place of the listings service: the service is unreachable" in mismatch(
+        visits.are_served_by(LISTINGS), HELPED
+    )
 
 
 @pytest.mark.parametrize(
@@ -107,25 +111,27 @@ def test_who_has_served_somebody_is_told_by_the_answer() -> None:
         ("the listing cannot be looked up at the moment", (503, "temporarily_unavailable"), (503, "UNAVAILABLE")),
     ],
 )
-def test_both_sides_refuse_for_the_same_reasons(reason: str, of_monolith: Any, of_service: Any) -> None:
+def test_a_rejection_reason_matches_the_error_codes_of_both_backends(
+    reason: str, of_monolith: Any, of_service: Any
+) -> None:
     refused = is_refused_because(reasons.REASONS[reason])
     assert refused.matches(visit(refusal(*of_monolith)))
     assert refused.matches(visit(refusal(*of_service)))
     assert not refused.matches(visit(refusal(503, "outcome_unknown")))
-    assert "a missing listing or an outage looked like an empty success" in mismatch(refused, RIGHT)
+    assert "a read returned 200 instead of an error" in mismatch(refused, RIGHT)
 
 
-def test_whoever_was_not_told_must_not_be_helped_by_the_monolith() -> None:
+def test_a_fallback_after_an_unknown_outcome_is_reported_as_a_duplicate() -> None:
     unsure, published = is_refused_because(reasons.REASONS[reasons.UNCERTAIN]), answer({}, 201, "monolith")
     assert unsure.matches(visit(refusal(503, "outcome_unknown"), api.PUBLISH))
-    assert "one act of publishing created two listings" in mismatch(unsure, visit(published, api.PUBLISH))
+    assert "publishing a listing once created a duplicate" in mismatch(unsure, visit(published, api.PUBLISH))
 
 
-# What people do
+# Users' actions
 
 
 class Market:
-    """Keeps what it is asked, and publishes under ever higher numbers."""
+    """A fake Marketplace that records the requests, and responds with increasing listing ids."""
 
     def __init__(self) -> None:
         self.asked: list[tuple[Person, HttpRequest]] = []
@@ -147,44 +153,46 @@ class Market:
         self.published[who] = self.made[listing.id] = listing
 
 
-def done(monkeypatch: pytest.MonkeyPatch, deeds: str, *people: Person) -> Market:
+def perform(monkeypatch: pytest.MonkeyPatch, action: str, *people: Person) -> Market:
+    """Perform an action as these users on a fake marketplace, and return the fake."""
     market = Market()
     monkeypatch.setattr(visits, "market_of", lambda _: market)
-    visits.come(fake(), people, deeds)
+    visits.come(fake(), people, action)
     return market
 
 
-def test_everybody_deals_with_a_listing_of_their_own(monkeypatch: pytest.MonkeyPatch) -> None:
-    market = done(monkeypatch, "publish, open, search for, change and remove a listing", ANNA)
+def test_later_operations_use_the_listing_that_the_user_published(monkeypatch: pytest.MonkeyPatch) -> None:
+    market = perform(monkeypatch, "publish, open, search for, change and remove a listing", ANNA)
     assert [call.method for _, call in market.asked] == ["POST", "GET", "GET", "PUT", "DELETE"]
     assert market.asked[1][1].path.startswith("/api/v1/marketplace/listings/11?")
     assert market.made[11].removed
 
 
 def test_whoever_has_no_listing_publishes_one_before_changing_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    market = done(monkeypatch, "change a listing", DIRECT)
+    market = perform(monkeypatch, "change a listing", DIRECT)
     ((_, call),) = market.asked
     assert (call.path, call.body["id"], call.body["price"]) == ("UpdateListing", 5, 46.5)
 
 
 def test_readers_open_different_listings(monkeypatch: pytest.MonkeyPatch) -> None:
-    market = done(monkeypatch, "open a listing", DIRECT, replace(DIRECT, number=8))
+    market = perform(monkeypatch, "open a listing", DIRECT, replace(DIRECT, number=8))
     assert [call.body for _, call in market.asked] == [{"id": 5}, {"id": 6}]
 
 
-def test_sentences_about_one_person_are_those_about_several() -> None:
+def test_singular_step_phrases_map_to_the_plural_actions() -> None:
     deeds: Any = words.WORDS["Deed"]
     assert deeds["publishes, opens, searches for, changes and removes a listing"] in visits.DEEDS
     assert {"opens an unknown listing", "publishes a listing", "asks for the listings of a seller"} <= set(deeds)
 
 
-# Both stores
+# Consistency between the backends
 
 ROW: Mapping[str, Any] = {"id": 5, "version": 1, "price": Decimal("45.50"), "pictures": "a, b", "title": "Lamp"}
 SAME = consistency.InStep(40, {MONOLITH: [], LISTINGS: []}, [])
 
 
 def other(**change: Any) -> consistency.InStep:
+    """Return a comparison in which the service's copy of a listing has these changes."""
     return replace(SAME, different=[(ROW, {**ROW, **change})])
 
 
@@ -193,40 +201,47 @@ REMOVED = replace(LAMP, removed=True)
 
 
 @pytest.mark.parametrize(
-    ("seen", "words"),
+    ("actual", "message"),
     [
-        (APART, "what is published in the monolith does not arrive in the listings service: 2 listings, such as 5"),
-        (replace(SAME, missing={MONOLITH: [7], LISTINGS: []}), "does not arrive in the monolith: 1 listings"),
+        (APART, "listings published in the monolith did not reach the listings service: 2 listings, such as id 5"),
+        (replace(SAME, missing={MONOLITH: [7], LISTINGS: []}), "did not reach the monolith: 1 listings"),
         (other(price=Decimal(45)), "prices differ between the monolith and the listings service"),
-        (other(version=2, price=Decimal(45)), "a changed listing kept its old content on the other side"),
-        (other(pictures="b, a"), "the pictures of a listing stand in another order on the other side"),
-        (other(title="Lump"), "a listing was copied with another content"),
-        (replace(SAME, index=[{"id": 5, "found": True, "for_sale": False}]), "removed listings are still found"),
-        (replace(SAME, index=[{"id": 5, "found": False, "for_sale": True}]), "listings for sale are not found"),
-        (replace(SAME, index=[{"id": 5, "found": True, "for_sale": True}]), "the search index has other words"),
-        (replace(SAME, seen=OTHERS.visits), "sees something else: customers got the listings that others"),
+        (other(version=2, price=Decimal(45)), "a change to a listing was not copied to the other backend"),
+        (other(pictures="b, a"), "a listing's pictures or their order differ between the two backends"),
+        (other(title="Lump"), "the copy of a listing differs from the original"),
+        (
+            replace(SAME, index=[{"id": 5, "found": True, "for_sale": False}]),
+            "removed listings are still in the search index",
+        ),
+        (
+            replace(SAME, index=[{"id": 5, "found": False, "for_sale": True}]),
+            "for sale are missing from the search index",
+        ),
+        (replace(SAME, index=[{"id": 5, "found": True, "for_sale": True}]), "the search index has a wrong title"),
+        (replace(SAME, seen=OTHERS.visits), "wrong response from the listings service: a customer got the wrong"),
         (replace(SAME, seen=visit(answer({"data": PAGE}), listing=REMOVED).visits), "a removed listing is still there"),
-        (replace(SAME, seen=visit(answer({"data": [PAGE, PAGE]}), api.SEARCH).visits), "created two listings"),
+        (replace(SAME, seen=visit(answer({"data": [PAGE, PAGE]}), api.SEARCH).visits), "created a duplicate"),
         (
             replace(SAME, seen=HELPED.visits),
-            "the monolith had to answer for the listings service",
+            "the monolith had to respond in place of the listings service",
         ),
-        (replace(SAME, number=0), "there is no listing"),
+        (replace(SAME, number=0), "the monolith has no listings to compare"),
     ],
 )
-def test_two_stores_that_are_not_in_step_say_why(seen: consistency.InStep, words: str) -> None:
+def test_an_inconsistency_between_the_backends_names_its_cause(actual: consistency.InStep, message: str) -> None:
     gone = visit(refusal(404, "listing_not_found"), listing=REMOVED).visits
     lost = visit(answer({"data": []}), api.SEARCH, listing=REMOVED).visits
     assert consistency.are_the_same().matches(replace(SAME, seen=[*RIGHT.visits, *gone, *lost]))
-    assert words in mismatch(consistency.are_the_same(), seen)
+    assert message in mismatch(consistency.are_the_same(), actual)
 
 
 # The roll-out
 
-PEOPLE = [Person(one) for one in range(100)]
+PEOPLE = [Person(user_id) for user_id in range(100)]
 
 
 def step(share: str, moved: int, switch: str = "true", arrived: int = -1, *, refused: bool = False) -> rollout.Step:
+    """Return the result of a rollout change that routed `moved` of 100 customers to the listings service."""
     number = moved if arrived < 0 else arrived
     return rollout.Step(switch, share, PEOPLE, PEOPLE[:moved], number, refused)
 
@@ -242,53 +257,54 @@ BACK = steps(step("10", 10), rollout.Step("true", "10", PEOPLE, PEOPLE[50:60], 1
 
 
 @pytest.mark.parametrize(
-    ("matcher", "good", "bad", "words"),
+    ("matcher", "good", "bad", "message"),
     [
         (
             rollout.move_the_announced_share(),
             GROWING,
             steps(step("10", 7)),
-            "fewer customers were moved than announced",
+            "fewer customers were routed to the listings service",
         ),
         (
             rollout.move_the_announced_share(),
             GROWING,
             steps(step("0", 1)),
-            "more customers were moved than announced: 0",
+            "more customers were routed to the listings service than the expected 0",
         ),
-        (ANNOUNCED, GROWING, steps(step("10", 10, arrived=9)), "itself has counted 9"),
-        (ANNOUNCED, GROWING, steps(), "nobody was answered"),
-        (rollout.keep_who_was_moved(), GROWING, BACK, "customers changed sides after a restart: 20"),
+        (ANNOUNCED, GROWING, steps(step("10", 10, arrived=9)), "logged 9 requests instead of 10"),
+        (ANNOUNCED, GROWING, steps(), "no requests were made"),
+        (rollout.keep_who_was_moved(), GROWING, BACK, "20 customers switched backends after a restart"),
         (
             rollout.keep_who_was_moved(),
             GROWING,
             steps(step("10", 10), replace(step("50", 50), wavering=True)),
-            "both sides in turn",
+            "served by both backends",
         ),
         (ANNOUNCED, GROWING, steps(replace(step("10", 10), shops_moved=True)), "the listing of a shop"),
-        (rollout.move_nobody(), NOBODY, steps(step("12.5", 12)), "a mistyped share moved customers"),
-        (rollout.move_nobody(), NOBODY, steps(step("100", 0, "false", 3)), "although the roll-out does not allow it"),
-        (rollout.are_refused(), NOBODY, steps(step("invalid", 0)), "or not a mistyped one"),
+        (rollout.move_nobody(), NOBODY, steps(step("12.5", 12)), "although the rollout percentage is invalid"),
+        (rollout.move_nobody(), NOBODY, steps(step("100", 0, "false", 3)), "although the rollout does not allow it"),
+        (rollout.are_refused(), NOBODY, steps(step("invalid", 0)), "no warning about an invalid rollout percentage"),
+        (rollout.are_refused(), NOBODY, steps(step("0", 0, refused=True)), "a valid rollout percentage as invalid"),
     ],
 )
-def test_a_roll_out_that_moves_others_says_so(
-    matcher: ComplaintMatcher[rollout.Steps], good: rollout.Steps, bad: rollout.Steps, words: str
+def test_rollout_matchers_describe_wrong_routing(
+    matcher: ComplaintMatcher[rollout.Steps], good: rollout.Steps, bad: rollout.Steps, message: str
 ) -> None:
     assert matcher.matches(good), mismatch(matcher, good)
-    assert words in mismatch(matcher, bad)
+    assert message in mismatch(matcher, bad)
 
 
-def test_nobody_can_go_back_who_was_not_moved() -> None:
-    with pytest.raises(Unknown, match="nobody was moved"):
+def test_sticky_routing_is_inconclusive_if_no_customer_was_moved() -> None:
+    with pytest.raises(Unknown, match="the listings service served no customer"):
         rollout.keep_who_was_moved().matches(steps(step("0", 0), step("0", 0)))
 
 
 def test_a_misspelt_setting_is_named_first() -> None:
-    chosen = dict(zip(rollout._IN_FORCE, (1.0, 0.0, 3.0), strict=True))
-    assert not rollout.Settings(chosen, [chosen], 0).differences()
-    found = rollout.Settings(chosen, [chosen | {"the number of invited customers": 0.0}], 1).differences()
-    assert found[0] == "nobody is invited, and a setting has a name that no program reads"
-    assert "the number of invited customers is 0.0 instead of 3.0" in found
+    configured = dict(zip(rollout._SETTING_METRICS, (1.0, 0.0, 3.0), strict=True))
+    assert not rollout.Settings(configured, [configured], 0).differences()
+    problems = rollout.Settings(configured, [configured | {"the number of invited customers": 0.0}], 1).differences()
+    assert problems[0] == "the list of invited customers is empty, and a setting's name may be misspelt"
+    assert "the number of invited customers is 0.0 instead of 3.0" in problems
 
 
 # Logs, and readiness
@@ -299,47 +315,50 @@ def line(**other: object) -> Mapping[str, object]:
 
 
 def logged(arrived: Sequence[str] = ("r1",), side: str = "microservice", **other: object) -> routing_logs.Told:
+    """Return the logs of one canary request. `other` overrides fields of the monolith's log line."""
     return routing_logs.Told([(RIGHT.visits[0], side, "canary_user")], {"r1": line(**other)}, frozenset(arrived))
 
 
 @pytest.mark.parametrize(
-    ("seen", "words"),
+    ("actual", "message"),
     [
-        (logged(reason="rollout_percent"), "the reason given is not the rule that decided"),
-        (logged(side="monolith"), "requests reached the listings service although the roll-out does not allow it"),
+        (logged(reason="rollout_percent"), "the monolith logged the wrong routing reason"),
+        (logged(side="monolith"), "requests reached the listings service although the rollout does not allow it"),
         (logged(arrived=[]), "the log of the listings service says otherwise"),
-        (logged(served_side="monolith"), "the log names microservice and monolith"),
+        (logged(served_side="monolith"), "logged side=microservice and served_side=monolith"),
         (replace(logged(), lines={}), "is not in the log of the monolith"),
     ],
 )
-def test_logs_that_are_wrong_say_where(seen: routing_logs.Told, words: str) -> None:
+def test_a_wrong_routing_log_is_described(actual: routing_logs.Told, message: str) -> None:
     assert routing_logs.is_true().matches(logged())
-    assert words in mismatch(routing_logs.is_true(), seen)
+    assert message in mismatch(routing_logs.is_true(), actual)
 
 
-def test_the_operator_is_told_of_nine_checks() -> None:
-    well = readiness.Readiness(dict.fromkeys(readiness.CHECKS, ((), 0.5)))
-    assert not well.complaints(10)
-    late = replace(well, checks={**well.checks, "its address": (["nobody listens there"], 3.5)})
+def test_the_nine_smoke_checks_report_failures_and_delays() -> None:
+    passing = readiness.Readiness(dict.fromkeys(readiness.CHECKS, ((), 0.5)))
+    assert not passing.complaints(10)
+    late = replace(
+        passing, checks={**passing.checks, "the gRPC port of the listings service": (["nobody listens there"], 3.5)}
+    )
     assert late.complaints(5) == [
-        "its address: nobody listens there",
-        "its address: it took 3.5 s",
-        "all checks together took 7.5 s",
+        "the gRPC port of the listings service: nobody listens there",
+        "the gRPC port of the listings service: the check took 3.5 s, and the limit is 3 s",
+        "all checks together took 7.5 s, and the limit is 5 s",
     ]
-    assert len(well.checks) == 9
+    assert len(passing.checks) == 9
 
 
 def test_people_of_each_kind_are_always_the_same() -> None:
     market: Any = fake(own=fake(invited=[1, 2, 3]))
     ordinary = Svetu.people(market, "ordinary", 1000)
     assert (ordinary[0].number, ordinary[-1].number, len(set(ordinary))) == (4, 1003, 1000)
-    assert [one.number for one in Svetu.people(market, "invited", 4)] == [1, 2, 3, 1]
-    assert [one.number for one in Svetu.people(market, "similar", 3)] == [11, 12, 13]
-    assert all(one.staff for one in Svetu.people(market, "staff", 2))
+    assert [person.number for person in Svetu.people(market, "invited", 4)] == [1, 2, 3, 1]
+    assert [person.number for person in Svetu.people(market, "similar", 3)] == [11, 12, 13]
+    assert all(person.staff for person in Svetu.people(market, "staff", 2))
 
 
 @pytest.mark.parametrize(("databases", "listings", "monolith"), [([1], "listings.svetu", "Service"), ([], "ip", "ip")])
-def test_a_side_without_its_database_is_asked_at_its_own_address(
+def test_a_backend_whose_database_is_down_is_called_at_its_pod_ip(
     databases: Sequence[int], listings: str, monolith: str
 ) -> None:
     parts = fake(
@@ -351,19 +370,19 @@ def test_a_side_without_its_database_is_asked_at_its_own_address(
     assert vars(Svetu.way_to(market, LISTINGS))["_base"].startswith(f"http://{listings}:50051/")
 
 
-def test_what_a_killed_run_has_left_is_removed_by_its_seller() -> None:
+def test_listings_left_by_a_killed_run_are_removed_as_their_seller() -> None:
     removed, swept = list[Any](), list[Any]()
     market: Any = fake(own=OWN, made={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
-    market.left_data = fake(swept=lambda *told: swept.append(told))
-    Svetu._remove_made(market)
+    market.left_data = fake(swept=lambda *args: swept.append(args))
+    Svetu._remove_test_listings(market)
     assert swept == [("listings", 900.0)]
-    assert [(who.number, one.id) for who, one in removed] == [(1, 9)]
+    assert [(seller.number, listing.id) for seller, listing in removed] == [(1, 9)]
 
 
-def test_where_nobody_came_nobody_knows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_checks_are_inconclusive_without_listings_or_requests(monkeypatch: pytest.MonkeyPatch) -> None:
     for module in (consistency, signed_in):
         monkeypatch.setattr(module, "market_of", lambda _: fake(made={}))
-    with pytest.raises(Unknown, match="nobody has published"):
+    with pytest.raises(Unknown, match="no listing was published"):
         consistency.demand_nothing_copied(fake(installation=fake(profile=EXAMPLE)), 1)
-    with pytest.raises(Unknown, match="nobody came"):
+    with pytest.raises(Unknown, match="no requests were made"):
         signed_in.demand_passed_on(fake(things=fake(get=lambda _: Visits("Nobody", []))))
