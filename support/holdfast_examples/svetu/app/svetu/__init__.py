@@ -1,1 +1,4 @@
-"""A marketplace whose listings move from an old program, the monolith, into a service of their own."""
+"""An example marketplace that is moving its listings from a monolith to a microservice.
+
+It has three programs: `monolith`, `listings` and `sync`. The first two are its backends, also called "sides".
+"""

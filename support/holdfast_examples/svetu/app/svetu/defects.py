@@ -1,4 +1,4 @@
-"""The work of those deliberate defects of the listings service that take more than a line."""
+"""The listings service's deliberate defects (sabotages) that take more than a line of code."""
 
 import asyncio
 from itertools import count
@@ -8,25 +8,28 @@ from ref_common.sabotage import sabotaged
 
 from svetu.settings import seconds
 
-_lookups, _calls, _kept = count(1), count(1), list[bytes]()
-_wanted = 0
+_read_counter = count(1)
+_call_counter = count(1)
+_leaked_memory: list[bytes] = []
+_last_requested_id = 0
 
 
-async def trouble(lookup: bool) -> None:
-    """What befalls a call before it is worked on."""
-    if lookup and (slow := sabotaged("slow-calls")):
-        every, pause = slow.split(":")
-        if next(_lookups) % int(every) == 0:
-            await asyncio.sleep(seconds(pause))
-    if (every_nth := sabotaged("fail-every")) and next(_calls) % int(every_nth) == 0:
+async def trouble(is_read: bool) -> None:
+    """Apply the enabled sabotages before a call is handled: delay it, fail it, or leak memory."""
+    if is_read and (setting := sabotaged("slow-calls")):
+        interval, delay = setting.split(":")
+        if next(_read_counter) % int(interval) == 0:
+            await asyncio.sleep(seconds(delay))
+    fail_every = sabotaged("fail-every")
+    if fail_every and next(_call_counter) % int(fail_every) == 0:
         raise Refusal(500, "defect", "A deliberate defect.")
     if size := sabotaged("leak"):
-        _kept.append(b"x" * (1024 * int(size.removesuffix("KiB"))))
+        _leaked_memory.append(b"x" * (1024 * int(size.removesuffix("KiB"))))
 
 
 async def shared(listing_id: int) -> int:
-    """The number that was asked for last within 20 ms, by whomever."""
-    global _wanted
-    _wanted = listing_id
+    """Simulate a race condition: wait 20 ms, and return the listing id that any caller requested last."""
+    global _last_requested_id
+    _last_requested_id = listing_id
     await asyncio.sleep(0.02)
-    return _wanted
+    return _last_requested_id

@@ -1,4 +1,4 @@
-"""The protocol's messages: what was sent, and listings as both sides tell them."""
+"""Converts between protobuf messages, dictionaries and database rows, for both backends."""
 
 from typing import Any
 
@@ -13,7 +13,7 @@ SAME = ("id", "user_id", "storefront_id", "title", "description", "currency", "c
 
 
 def given(message: Message) -> dict[str, Any]:
-    """What the sender has said; a field that may be left out counts only if it is there."""
+    """Return the fields of a protobuf message as a dictionary, without the optional fields that are unset."""
     return {
         field.name: getattr(message, field.name)
         for field in message.DESCRIPTOR.fields
@@ -22,8 +22,8 @@ def given(message: Message) -> dict[str, Any]:
 
 
 def listing(row: DictRow) -> rpc.Listing:
-    """A listing as it is in the database."""
-    times = {name: row[name] and row[name].isoformat() for name in ("created_at", "updated_at", "deleted_at")}
+    """Convert a listing's database row, with its pictures and attributes, into a protobuf message."""
+    times = {name: row[name].isoformat() if row[name] else None for name in ("created_at", "updated_at", "deleted_at")}
     return rpc.Listing(
         **{name: row[name] for name in (*SAME, "is_deleted")},
         **times,
@@ -36,5 +36,5 @@ def listing(row: DictRow) -> rpc.Listing:
 
 
 def versions(*rows: DictRow) -> dict[str, str]:
-    """Goes beside the listings, since the real service's message has no field for it."""
+    """Return gRPC metadata with the listings' versions. The real service's message has no field for them."""
     return {"x-listing-version": ",".join(str(row["version"]) for row in rows)}

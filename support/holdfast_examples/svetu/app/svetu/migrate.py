@@ -1,4 +1,4 @@
-"""Brings the database that is named to its newest schema; an init container of the program that owns it."""
+"""Migrates the database that the argument names, "monolith" or "listings". Runs as that program's init container."""
 
 import sys
 from pathlib import Path
@@ -13,16 +13,16 @@ FOLDER = Path(__file__).parent / "migrations"
 
 
 class Settings(Market):
-    """Of this program."""
+    """The settings of the migration program."""
 
     service_name: str = "migrate"
     port: int = 0
     database_password: SecretStr
-    migrate_upto: str = "999"  # number of the last migration that is wanted
+    migrate_upto: str = "999"  # the number of the last migration to apply
 
 
 def main() -> None:
-    """Apply what is missing, one transaction for each file; the first mistake ends the program."""
+    """Apply the pending migrations, each file in its own transaction. Exit at the first error."""
     settings = Settings.load()
     log.start(settings)
     url = {"monolith": settings.monolith_database, "listings": settings.listings_database}[sys.argv[1]]

@@ -1,4 +1,4 @@
-"""The closed list of deliberate defects; sabotages/catalogue.yaml says what each of them breaks."""
+"""The names of all deliberate defects. sabotages/catalogue.yaml says what each of them breaks."""
 
 WORDS = frozenset(
     {

@@ -1,4 +1,4 @@
-"""What the marketplace's programs are told."""
+"""The settings of the marketplace's programs, which come from environment variables."""
 
 import re
 from typing import Annotated, Any, ClassVar, Literal
@@ -9,7 +9,7 @@ from ref_common.settings import Settings
 
 from svetu.sabotages import WORDS
 
-# What customers are told when a database is away: nothing has happened, or nobody knows.
+# The error messages for customers while a database is down, by error code.
 AWAY = {
     "temporarily_unavailable": "This cannot be done at the moment. Please try again.",
     "outcome_unknown": "Nobody knows yet whether this was done. Please try again with the same key.",
@@ -18,20 +18,20 @@ UNITS = {"ms": 0.001, "s": 1.0}
 
 
 def seconds(text: str) -> float:
-    """A duration as settings have it: 500ms or 5s. Raises ValueError."""
-    if not (found := re.fullmatch(r"([0-9]+)(ms|s)", text)):
+    """Parse a duration such as "500ms" or "5s" into seconds. Raises ValueError for any other format."""
+    if not (match := re.fullmatch(r"([0-9]+)(ms|s)", text)):
         raise ValueError("a duration is written 500ms or 5s")
-    return int(found[1]) * UNITS[found[2]]
+    return int(match[1]) * UNITS[match[2]]
 
 
 Duration = Annotated[float, BeforeValidator(seconds)]
 
 
 class Market(Settings):
-    """What all programs are told, whether they need a value or not: the ConfigMap svetu-common."""
+    """The settings that every program receives, whether it needs them or not, from the ConfigMap svetu-common."""
 
     words: ClassVar[frozenset[str]] = WORDS
-    also_known: ClassVar[frozenset[str]] = frozenset({"COVERAGE_FILE", "COVERAGE_RUN"})  # of the program `coverage`
+    also_known: ClassVar[frozenset[str]] = frozenset({"COVERAGE_FILE", "COVERAGE_RUN"})  # read by coverage.py
 
     port: int
     monolith_database: str  # both as postgresql://user@host:port/name
@@ -39,16 +39,16 @@ class Market(Settings):
 
 
 class Owner(Market):
-    """Also for a program with a database of its own."""
+    """Additional settings for the two programs that own a database: the monolith and the listings service."""
 
     database_password: SecretStr
-    jwt_public_key: SecretStr  # no secret, but nothing for a log either
+    jwt_public_key: SecretStr  # not a secret, but it should stay out of the log
 
 
 class Rollout(Market):
-    """Also for those who must know who is moved, and what is copied: the ConfigMap svetu-rollout.
+    """The settings for routing and replication, from the ConfigMap svetu-rollout.
 
-    A typing mistake must not move customers, so these are texts, and the router reads them.
+    The routing values are strings that the router parses, so that a typo routes nobody to the listings service.
     """
 
     use_marketplace_microservice: str = ""
@@ -59,12 +59,12 @@ class Rollout(Market):
 
     @property
     def switched_on(self) -> bool:
-        """Only the exact word is on."""
+        """Whether the rollout's feature flag is on. Only the exact value "true" enables it."""
         return self.use_marketplace_microservice == "true"
 
 
 class Monolith(Rollout, Owner):
-    """Of the monolith alone: the ConfigMap svetu-monolith."""
+    """The monolith's settings, from the ConfigMap svetu-monolith."""
 
     service_name: str = "monolith"
     port: int = 3000
@@ -81,5 +81,5 @@ class Monolith(Rollout, Owner):
 
 
 def place(url: str, password: SecretStr, user: str = "") -> dict[str, Any]:
-    """Where a database is, as libpq wants it; the URL names the user unless another one is given."""
+    """Return the libpq connection parameters for a database URL. `user`, if given, overrides the URL's user."""
     return conninfo_to_dict(url, password=password.get_secret_value(), user=user or None)

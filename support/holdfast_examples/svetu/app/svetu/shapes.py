@@ -1,4 +1,4 @@
-"""What customers may send, whichever side they reach."""
+"""The models with which both backends validate customers' requests."""
 
 from decimal import Decimal
 from typing import Annotated, Literal, Self
@@ -9,12 +9,13 @@ from pydantic_core import PydanticCustomError
 MOST_IN_A_LIST = 100
 
 
-def _rounded(price: object) -> object:
-    """To cents: a number that came over gRPC has more digits than anybody has written."""
+def _round_to_cents(price: object) -> object:
+    """Round a float to cents, because a gRPC double has spurious digits. Return any other value unchanged."""
     return Decimal(str(round(price, 2))) if isinstance(price, float) else price
 
 
-def _searchable(query: str) -> str:
+def _check_query_length(query: str) -> str:
+    """Return the search query, or raise a validation error if it is a single character."""
     if len(query) == 1:
         raise PydanticCustomError("too_short", "Two letters or more are expected.")
     return query
@@ -23,13 +24,13 @@ def _searchable(query: str) -> str:
 Id = Annotated[int, Field(ge=1, lt=2**63)]
 Title = Annotated[str, Field(min_length=3, max_length=200, pattern=r"^[^\x00]*$")]
 Text = Annotated[str, Field(max_length=10_000, pattern=r"^[^\x00]*$")]
-Price = Annotated[Decimal, BeforeValidator(_rounded), Field(gt=0, max_digits=15, decimal_places=2)]
-Bound = Annotated[Decimal, BeforeValidator(_rounded), Field(ge=0)]
+Price = Annotated[Decimal, BeforeValidator(_round_to_cents), Field(gt=0, max_digits=15, decimal_places=2)]
+Bound = Annotated[Decimal, BeforeValidator(_round_to_cents), Field(ge=0)]
 Status = Literal["draft", "active", "inactive", "sold", "archived"]
 
 
 class Listed(BaseModel):
-    """What a seller publishes."""
+    """The fields of a listing that a seller publishes."""
 
     user_id: Id
     storefront_id: Id | None = None
@@ -42,7 +43,7 @@ class Listed(BaseModel):
 
 
 class Change(BaseModel):
-    """What a seller changes: at least one of these."""
+    """The fields that a seller changes in a listing. At least one must be set."""
 
     title: Title | None = None
     description: Text | None = None
@@ -51,14 +52,14 @@ class Change(BaseModel):
     status: Status | None = None
 
     @model_validator(mode="after")
-    def _something(self) -> Self:
+    def _require_one_field(self) -> Self:
         if not self.model_dump(exclude_none=True):
             raise PydanticCustomError("nothing", "There is nothing to change.")
         return self
 
 
 class Part(BaseModel):
-    """Which part of a long list is wanted, and at which prices."""
+    """The pagination, and the category and price filters, of a request for several listings."""
 
     category_id: Id | None = None
     min_price: Bound | None = None
@@ -67,20 +68,20 @@ class Part(BaseModel):
     offset: Annotated[int, Field(ge=0, lt=2**31)] = 0
 
     @model_validator(mode="after")
-    def _in_order(self) -> Self:
+    def _check_price_range(self) -> Self:
         if self.max_price is not None and (self.min_price or 0) > self.max_price:
             raise PydanticCustomError("order", "The lowest price is above the highest.")
         return self
 
 
 class Search(Part):
-    """What a customer looks for; without words everything."""
+    """A full-text search. An empty query matches every listing."""
 
-    query: Annotated[Text, AfterValidator(_searchable)] = ""
+    query: Annotated[Text, AfterValidator(_check_query_length)] = ""
 
 
 class Shelf(Part):
-    """Listings of one seller, shop or state."""
+    """A request for the listings of one seller or shop, or with one status."""
 
     user_id: Id | None = None
     storefront_id: Id | None = None

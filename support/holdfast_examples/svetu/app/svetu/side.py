@@ -1,4 +1,4 @@
-"""One side's listings: the monolith and the listings service do the same with the tables of their own."""
+"""Database access for listings. The monolith and the listings service share this code, but each has its own tables."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -15,16 +15,16 @@ from svetu.shapes import Change, Listed, Search, Shelf
 from svetu.tokens import Customer, admit
 
 Connection = AsyncConnection[DictRow]
-Reply = tuple[Any, dict[str, str]]  # a message, and what goes beside it
-# Where listings are looked for: all that there are, those for sale, and the latter by the search index. The expression
-# for the words is that of the table's own index.
+Reply = tuple[Any, dict[str, str]]  # a protobuf message and its trailing metadata
+# Subqueries to select from: all listings that are not deleted, those for sale, and the search index of those for sale.
+# The to_tsvector expression must match that of the table's GIN index.
 ROWS = "(SELECT * FROM {listings} WHERE NOT is_deleted) AS one"
 TABLE = (
     "(SELECT *, to_tsvector('simple', title || ' ' || description) AS document FROM {listings}"
     " WHERE status = 'active' AND NOT is_deleted) AS one"
 )
 INDEX = "(SELECT *, listing_id AS id FROM search_documents) AS one"
-# What limits a list, where it is asked for.
+# The SQL condition for each filter that a request can set.
 CONDITIONS = {
     "query": "matches(document, %(query)s)",
     "user_id": "user_id = %(user_id)s",
@@ -38,7 +38,7 @@ CONDITIONS = {
 
 
 class Missing(Refusal):
-    """There is no such listing; `removed` if there was one, which is certain even when the other side is away."""
+    """The listing does not exist. `removed` says that a row was found, so the other backend need not be asked."""
 
     def __init__(self, removed: bool = False) -> None:
         super().__init__(404, "listing_not_found", "There is no such listing.")
@@ -46,17 +46,26 @@ class Missing(Refusal):
 
 
 class Side:
-    """The protocol's methods under their names, each within a transaction of the caller's. They raise Refusal."""
+    """Implements the methods of listings.proto on one backend's tables.
 
-    def __init__(self, listings: str, categories: str, main: str, searched: str = TABLE) -> None:
-        names = {"listings": listings, "categories": categories, "main": main}
-        self._names, self._searched = {name: Identifier(value) for name, value in names.items()}, searched
+    Each method runs in the caller's transaction, and raises Refusal to reject a request.
+    """
+
+    def __init__(
+        self, listings_table: str, categories_table: str, main_picture_column: str, search_source: str = TABLE
+    ) -> None:
+        self._identifiers = {
+            "listings": Identifier(listings_table),
+            "categories": Identifier(categories_table),
+            "main": Identifier(main_picture_column),
+        }
+        self._search_source = search_source
 
     async def GetListing(
         self, connection: Connection, _customer: Customer, message: rpc.GetListingRequest, source_type: str = "c2c"
     ) -> Reply:
-        """One listing, whatever its status."""
-        rows = await self.several(connection, [_id(message)])
+        """Return one listing, whatever its status. Raises Missing if it does not exist or was deleted."""
+        rows = await self.several(connection, [_require_listing_id(message)])
         if not rows or rows[0]["is_deleted"] or rows[0]["source_type"] != source_type:
             raise Missing(removed=bool(rows))
         return rpc.GetListingResponse(listing=listing(rows[0])), versions(*rows)
@@ -68,12 +77,12 @@ class Side:
         message: rpc.CreateListingRequest,
         listing_id: int | None = None,
     ) -> Reply:
-        """A new listing, under a number chosen here unless it was before; with a storefront it is a shop's."""
+        """Insert a listing, under `listing_id` or else a new id. If it has a storefront_id, it belongs to a shop."""
         content = taken(Listed, given(message), status=400)
-        known = await self.execute(
+        category = await self.execute(
             connection, "SELECT FROM {categories} WHERE id = %(category_id)s AND is_active", content.model_dump()
         )
-        if not known.rowcount:
+        if not category.rowcount:
             raise invalid({"field": "category_id", "reason": "Nothing is published in this category."}, status=400)
         cursor = await self.execute(
             connection,
@@ -84,17 +93,17 @@ class Side:
             content.model_dump()
             | {"id": listing_id, "source_type": "b2c" if message.HasField("storefront_id") else "c2c"},
         )
-        (row,) = await self.several(connection, [one["id"] for one in await cursor.fetchall()])
+        (row,) = await self.several(connection, [inserted["id"] for inserted in await cursor.fetchall()])
         return rpc.CreateListingResponse(listing=listing(row)), versions(row)
 
     async def UpdateListing(
         self, connection: Connection, customer: Customer, message: rpc.UpdateListingRequest, source_type: str = "c2c"
     ) -> Reply:
-        """A changed listing; what is not named stays."""
+        """Update the fields that the request sets, and return the changed listing."""
         values = taken(Change, given(message), status=400).model_dump(exclude_none=True)
-        await self._admit(connection, customer, _id(message), source_type)
+        await self._lock_for_change(connection, customer, _require_listing_id(message), source_type)
         columns = SQL(", ").join(SQL("{} = {}").format(Identifier(name), Placeholder(name)) for name in values)
-        statement = SQL("UPDATE {listings} SET ").format(**self._names) + columns + SQL(" WHERE id = %(id)s")
+        statement = SQL("UPDATE {listings} SET ").format(**self._identifiers) + columns + SQL(" WHERE id = %(id)s")
         await connection.execute(statement, values | {"id": message.id})
         (row,) = await self.several(connection, [message.id])
         return rpc.UpdateListingResponse(listing=listing(row)), versions(row)
@@ -102,11 +111,11 @@ class Side:
     async def DeleteListing(
         self, connection: Connection, customer: Customer, message: rpc.DeleteListingRequest, source_type: str = "c2c"
     ) -> Reply:
-        """The row stays; nobody sees it any more."""
-        await self._admit(connection, customer, _id(message), source_type)
+        """Soft-delete a listing: remove its pictures, and mark its row as deleted."""
+        await self._lock_for_change(connection, customer, _require_listing_id(message), source_type)
         await connection.execute("DELETE FROM listing_images WHERE listing_id = %s", [message.id])
-        remove = "UPDATE {listings} SET is_deleted = true, deleted_at = now() WHERE id = %(id)s"
-        await self.execute(connection, remove, {"id": message.id})
+        statement = "UPDATE {listings} SET is_deleted = true, deleted_at = now() WHERE id = %(id)s"
+        await self.execute(connection, statement, {"id": message.id})
         return rpc.DeleteListingResponse(success=True), {}
 
     async def SearchListings(
@@ -116,21 +125,23 @@ class Side:
         message: rpc.SearchListingsRequest,
         source_type: str | None = None,
     ) -> Reply:
-        """What is for sale and has all the words, newest first."""
-        wanted = taken(Search, given(message), status=400).model_dump() | {"source_type": source_type}
-        rows, total = await self._page(connection, self._searched, wanted)
-        source = {"x-search-source": "index" if self._searched == INDEX else "table"}
+        """Return one page of the listings that are for sale and contain every search word, newest first."""
+        filters = taken(Search, given(message), status=400).model_dump() | {"source_type": source_type}
+        rows, total = await self._fetch_page(connection, self._search_source, filters)
+        source = {"x-search-source": "index" if self._search_source == INDEX else "table"}
         return rpc.SearchListingsResponse(listings=map(listing, rows), total=total), versions(*rows) | source
 
     async def ListListings(
         self, connection: Connection, _customer: Customer, message: rpc.ListListingsRequest
     ) -> Reply:
-        """What is there, of one seller, shop, category or status; newest first."""
-        rows, total = await self._page(connection, ROWS, taken(Shelf, given(message), status=400).model_dump())
+        """Return one page of listings, filtered by seller, shop, category or status, newest first."""
+        rows, total = await self._fetch_page(connection, ROWS, taken(Shelf, given(message), status=400).model_dump())
         return rpc.ListListingsResponse(listings=map(listing, rows), total=total), versions(*rows)
 
     async def several(self, connection: Connection, ids: list[int]) -> list[DictRow]:
-        """Whole rows with pictures and attributes in order, also of removed listings; newest first."""
+        """Return the rows of these listings, newest first, with their pictures and attributes. Includes
+        deleted ones.
+        """
         cursor = await self.execute(
             connection,
             "SELECT one.*,"
@@ -146,45 +157,61 @@ class Side:
         return await cursor.fetchall()
 
     async def execute(self, connection: Connection, statement: str, values: Mapping[str, Any]) -> AsyncCursor[DictRow]:
-        """A statement in which {listings}, {categories} and {main} stand for the side's own names."""
-        return await connection.execute(SQL(statement).format(**self._names), values)
+        """Execute a statement, replacing {listings}, {categories} and {main} with this backend's table and column
+        names.
+        """
+        return await connection.execute(SQL(statement).format(**self._identifiers), values)
 
-    async def _admit(self, connection: Connection, customer: Customer, listing_id: int, source_type: str) -> None:
-        """Nobody else changes the listing until the transaction ends."""
+    async def _lock_for_change(
+        self, connection: Connection, customer: Customer, listing_id: int, source_type: str
+    ) -> None:
+        """Lock a listing until the transaction ends. Raises Refusal unless it exists and the customer may
+        change it.
+        """
         lock = "SELECT user_id, source_type, is_deleted FROM {listings} WHERE id = %(id)s FOR UPDATE"
-        row = await (await self.execute(connection, lock, {"id": listing_id})).fetchone()
+        cursor = await self.execute(connection, lock, {"id": listing_id})
+        row = await cursor.fetchone()
         if row is None or row["is_deleted"] or row["source_type"] != source_type:
             raise Missing(removed=row is not None)
         admit(customer, row["user_id"])
 
-    async def _page(self, connection: Connection, source: str, wanted: Mapping[str, Any]) -> tuple[list[DictRow], int]:
-        """The part of all that fits which is wanted, and how many fit."""
-        asked = [condition for name, condition in CONDITIONS.items() if wanted.get(name) not in (None, "")]
-        found = SQL(source).format(**self._names) + SQL(" WHERE ") + SQL(" AND ").join(map(SQL, ["true", *asked]))
+    async def _fetch_page(
+        self, connection: Connection, source: str, filters: Mapping[str, Any]
+    ) -> tuple[list[DictRow], int]:
+        """Return one page of the listings in the subquery `source` that match the filters, and the total of
+        matches.
+        """
+        conditions = [condition for name, condition in CONDITIONS.items() if filters.get(name) not in (None, "")]
+        filtered_source = (
+            SQL(source).format(**self._identifiers)
+            + SQL(" WHERE ")
+            + SQL(" AND ").join(map(SQL, ["true", *conditions]))
+        )
         cursor = await connection.execute(
             SQL("WITH found AS (SELECT id, created_at FROM ")
-            + found
+            + filtered_source
             + SQL(
                 ") SELECT (SELECT count(*) FROM found) AS total,"
                 " ARRAY(SELECT id FROM found ORDER BY created_at DESC, id LIMIT %(limit)s OFFSET %(offset)s) AS ids"
             ),
-            wanted,
+            filters,
         )
         (row,) = await cursor.fetchall()
         return await self.several(connection, row["ids"]), row["total"]
 
 
 def of_monolith() -> Side:
-    """With the names that the old program has always used."""
+    """Return the database access for the monolith, with its legacy table and column names."""
     return Side("marketplace_listings", "marketplace_categories", "is_main")
 
 
-def of_listings(searched: str = INDEX) -> Side:
-    """Of the listings service."""
-    return Side("listings", "categories", "is_primary", searched)
+def of_listings(search_source: str = INDEX) -> Side:
+    """Return the database access for the listings service. Searches select from the subquery `search_source`."""
+    return Side("listings", "categories", "is_primary", search_source)
 
 
-def _id(message: rpc.GetListingRequest | rpc.UpdateListingRequest | rpc.DeleteListingRequest) -> int:
+def _require_listing_id(message: rpc.GetListingRequest | rpc.UpdateListingRequest | rpc.DeleteListingRequest) -> int:
+    """Return the listing id of a request. Raises Refusal 400 if it is not positive."""
     if message.id < 1:
         raise invalid({"field": "id", "reason": "A listing's number is expected."}, status=400)
     return message.id

@@ -1,4 +1,4 @@
-"""Who a customer is, by the token of the identity provider."""
+"""Identifies customers by the JWTs of the identity provider."""
 
 from dataclasses import dataclass
 
@@ -9,30 +9,35 @@ from ref_common.errors import Refusal
 
 @dataclass(frozen=True)
 class Customer:
-    """Whoever asks; a visitor is number 0."""
+    """The user who makes a request. A visitor who is not signed in has user id 0."""
 
     number: int = 0
     staff: bool = False
-    authorization: str = ""  # the header as it came, to be passed on
+    authorization: str = ""  # the original Authorization header, to forward to the listings service
 
     def may_change(self, owner: int) -> bool:
-        """Whether a listing of this seller is his to change."""
+        """Return whether this customer may change the listings of the user with the id `owner`."""
         return self.staff or self.number == owner
 
 
 class _Claims(BaseModel):
+    """The JWT claims that the marketplace uses."""
+
     user_id: int = Field(ge=1)
     roles: list[str] = []
 
 
 class Tokens:
-    """Checks signature, issuer and end."""
+    """Verifies the signature, issuer and expiry of JWTs."""
 
     def __init__(self, public_key: str) -> None:
         self._key = public_key
 
-    def customer(self, authorization: str | None, signed: bool = True) -> Customer:
-        """Raises Refusal 401 for a token that is not valid; none makes a visitor. Not `signed`, anybody may make it."""
+    def customer(self, authorization: str | None, verify_signature: bool = True) -> Customer:
+        """Return the customer that an Authorization header identifies, or a visitor if there is no header.
+
+        Raises Refusal 401 if the token is invalid. Without `verify_signature`, forged tokens are accepted.
+        """
         if not authorization:
             return Customer()
         scheme, _, token = authorization.partition(" ")
@@ -44,22 +49,27 @@ class Tokens:
                 self._key,
                 algorithms=["RS256"],
                 issuer="svetu",
-                options={"verify_signature": signed, "verify_exp": True, "verify_iss": True, "require": ["exp", "iss"]},
+                options={
+                    "verify_signature": verify_signature,
+                    "verify_exp": True,
+                    "verify_iss": True,
+                    "require": ["exp", "iss"],
+                },
             )
-            found = _Claims.model_validate(claims)
+            identity = _Claims.model_validate(claims)
         except (jwt.InvalidTokenError, ValidationError):
             raise Refusal(401, "unauthorized", "The sign-in is not valid.") from None
-        return Customer(found.user_id, "admin" in found.roles, authorization)
+        return Customer(identity.user_id, "admin" in identity.roles, authorization)
 
 
 def signed_in(customer: Customer) -> Customer:
-    """Raises Refusal 401 for a visitor."""
+    """Return the customer, or raise Refusal 401 if it is a visitor who is not signed in."""
     if not customer.number:
         raise Refusal(401, "unauthorized", "Please sign in.")
     return customer
 
 
 def admit(customer: Customer, owner: int) -> None:
-    """Raises Refusal 403 unless the customer may change what belongs to this seller."""
+    """Raise Refusal 403 unless the customer may change the listings of the user with the id `owner`."""
     if not customer.may_change(owner):
         raise Refusal(403, "permission_denied", "Only the seller may change this.")

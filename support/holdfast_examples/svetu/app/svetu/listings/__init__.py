@@ -1,1 +1,1 @@
-"""The listings service."""
+"""The listings service: a gRPC server with its own database and search index."""

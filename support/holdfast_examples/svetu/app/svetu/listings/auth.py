@@ -1,4 +1,4 @@
-"""Who calls, and in whose name."""
+"""Authenticates and authorises the callers of the listings service."""
 
 from typing import Any
 
@@ -10,20 +10,22 @@ from svetu.tokens import Customer, Tokens, admit, signed_in
 
 
 class Callers:
-    """Known by the token that the monolith passes on unchanged."""
+    """Identifies gRPC callers by the customer's token, which the monolith forwards unchanged."""
 
     def __init__(self, public_key: str) -> None:
         self._tokens = Tokens(public_key)
 
     def customer(self, context: Any) -> Customer:
-        """Who asks. Raises Refusal for a token that is not valid."""
+        """Return the customer who makes this gRPC call. Raises Refusal if the token is invalid."""
         metadata = dict(context.invocation_metadata())
-        found = self._tokens.customer(metadata.get("authorization"), signed=not sabotaged("no-signature-check"))
-        request.note(user_id=found.number)
-        return found
+        customer = self._tokens.customer(
+            metadata.get("authorization"), verify_signature=not sabotaged("no-signature-check")
+        )
+        request.note(user_id=customer.number)
+        return customer
 
     def seller(self, context: Any, user_id: int) -> Customer:
-        """Who changes something in the name of `user_id`. Raises Refusal unless it is his own or he is staff."""
+        """Return the caller of a write made on behalf of `user_id`. Raises Refusal unless it is that user or staff."""
         if sabotaged("owner-from-body"):
             return Customer(user_id)
         customer = signed_in(self.customer(context))

@@ -1,4 +1,4 @@
-"""What the service says of itself over gRPC."""
+"""The listings service's gRPC health endpoint."""
 
 import asyncio
 from typing import Any
@@ -8,12 +8,12 @@ from ref_common.sabotage import sabotaged
 
 
 class Health(health.aio.HealthServicer):
-    """The usual one, unless a deliberate defect says otherwise."""
+    """The standard gRPC health service, which sabotages can slow down or make always report SERVING."""
 
     async def Check(self, request: Any, context: Any) -> Any:
-        """Whether the server or the service of a name can work."""
+        """Return the serving status of the whole server, or of the service that the request names."""
         if sabotaged("slow-health"):
-            await asyncio.sleep(4)  # seconds; a promise says 3
+            await asyncio.sleep(4)  # the promised limit is 3 seconds
         if sabotaged("health-always-serving"):
             return health_pb2.HealthCheckResponse(status=health_pb2.HealthCheckResponse.SERVING)
         return await super().Check(request, context)

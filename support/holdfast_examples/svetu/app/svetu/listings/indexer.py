@@ -1,4 +1,4 @@
-"""Keeps the search index in step with the listings."""
+"""Keeps the search index in sync with the listings."""
 
 from ref_common.database import Database
 from ref_common.sabotage import sabotaged
@@ -8,34 +8,36 @@ SOURCE = "SELECT id, category_id, price, created_at, to_tsvector('simple', title
 
 
 class Indexer:
-    """Empties the queue that every change of a listing fills. Not `wanted`, it empties the index and rests."""
+    """Applies queued listing changes to the search index. If not `enabled`, it clears the index and stays idle."""
 
-    def __init__(self, database: Database, wanted: bool) -> None:
-        self._database, self._wanted, self._begun = database, wanted, False
+    def __init__(self, database: Database, enabled: bool) -> None:
+        self._database = database
+        self._enabled = enabled
+        self._initialised = False
 
     async def work(self) -> None:
-        """Until the queue is empty."""
-        if not self._begun:
-            await self._begin()
-        while self._wanted and await self._some() == AT_ONCE:
+        """Process the indexing queue until it is empty."""
+        if not self._initialised:
+            await self._initialise()
+        while self._enabled and await self._index_batch() == AT_ONCE:
             pass
 
-    async def _begin(self) -> None:
-        """What was left out while there was no index is looked at again."""
+    async def _initialise(self) -> None:
+        """Clear the index if it is disabled, and queue every active listing that is missing from it."""
         async with self._database.transaction() as connection:
-            if not self._wanted:
+            if not self._enabled:
                 await connection.execute("DELETE FROM search_documents")
             await connection.execute(
                 "INSERT INTO indexing_queue (listing_id, operation)"
                 " SELECT id, 'index' FROM listings WHERE status = 'active' AND NOT is_deleted"
                 " AND NOT EXISTS (SELECT FROM search_documents WHERE listing_id = id) ON CONFLICT DO NOTHING"
             )
-        self._begun = True
+        self._initialised = True
 
-    async def _some(self) -> int:
-        """How many listings were in the queue, at most 100.
+    async def _index_batch(self) -> int:
+        """Index up to `AT_ONCE` queued listings in one transaction, and return how many there were.
 
-        Whoever changes one of them meanwhile waits for the end, and queues it again.
+        A concurrent change to one of them waits for the commit, and then queues the listing again.
         """
         async with self._database.transaction() as connection:
             cursor = await connection.execute(
@@ -45,16 +47,14 @@ class Indexer:
                 [AT_ONCE],
             )
             queue = await cursor.fetchall()
-            ids = {
-                operation: [row["listing_id"] for row in queue if row["operation"] == operation]
-                for operation in ("index", "delete")
-            }
+            to_index = [row["listing_id"] for row in queue if row["operation"] == "index"]
+            to_delete = [row["listing_id"] for row in queue if row["operation"] == "delete"]
             if not sabotaged("index-keeps-removed"):
-                await connection.execute("DELETE FROM search_documents WHERE listing_id = ANY(%s)", [ids["delete"]])
+                await connection.execute("DELETE FROM search_documents WHERE listing_id = ANY(%s)", [to_delete])
             await connection.execute(
                 f"INSERT INTO search_documents {SOURCE} WHERE id = ANY(%s)"
                 " ON CONFLICT (listing_id) DO UPDATE SET category_id = excluded.category_id, price = excluded.price,"
                 " document = excluded.document",
-                [ids["index"]],
+                [to_index],
             )
         return len(queue)

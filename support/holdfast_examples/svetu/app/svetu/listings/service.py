@@ -1,6 +1,6 @@
-"""The service's methods over gRPC: who calls, how long the database may take, and that a key publishes once."""
+"""The listings service's gRPC handlers, with authentication, statement timeouts and idempotent publishing."""
 
-from __future__ import annotations  # gRPC's handlers have parameters for the type checker only
+from __future__ import annotations  # grpc.RpcMethodHandler is generic only for the type checker
 
 import hashlib
 from collections.abc import AsyncIterator
@@ -24,32 +24,33 @@ from svetu.side import Connection, Reply, Side
 from svetu.tokens import Customer
 
 CHANGES = ("CreateListing", "UpdateListing", "DeleteListing")
-LONGEST_S = 1.0  # for the database's part of a call, also if the caller has more time
+LONGEST_S = 1.0  # the longest statement timeout, even if the caller's deadline is later
 
 
 class Listings:
-    """Asked by the monolith. Whatever is refused raises Refusal, which the common package tells over gRPC."""
+    """Implements ListingsService. Handlers reject a call by raising Refusal, which becomes a gRPC status."""
 
     def __init__(self, database: Database, callers: Callers, side: Side) -> None:
         self._database, self._callers, self._side = database, callers, side
 
     def methods(self) -> dict[str, grpc.RpcMethodHandler[Any, Any]]:
-        """All that the protocol names."""
+        """Return a gRPC handler for each method in listings.proto, by name."""
         return {
             method.name: grpc.unary_unary_rpc_method_handler(
-                self._answer(method.name, GetMessageClass(method.output_type)),
+                self._build_handler(method.name, GetMessageClass(method.output_type)),
                 GetMessageClass(method.input_type).FromString,
                 GetMessageClass(method.output_type).SerializeToString,
             )
             for method in METHODS
         }
 
-    def _answer(self, method: str, empty: type[Any]) -> Any:
-        work = getattr(self._side, method)
+    def _build_handler(self, method: str, response_type: type[Any]) -> Any:
+        """Return the handler for a gRPC method. It authenticates the caller, and runs the method in a transaction."""
+        operation = getattr(self._side, method)
 
-        async def answer(message: Any, context: Any) -> Any:
+        async def handle(message: Any, context: Any) -> Any:
             try:
-                await defects.trouble(lookup=method not in CHANGES)
+                await defects.trouble(is_read=method not in CHANGES)
                 if method in CHANGES:
                     customer = self._callers.seller(context, message.user_id)
                 else:
@@ -59,24 +60,24 @@ class Listings:
                 async with self._transaction(context) as connection:
                     if method == "CreateListing":
                         key = dict(context.invocation_metadata()).get("x-idempotency-key")
-                        reply, beside = await self._publish(connection, customer, message, key or str(uuid4()))
+                        reply, metadata = await self._publish(connection, customer, message, key or str(uuid4()))
                     else:
-                        reply, beside = await work(connection, customer, message)
+                        reply, metadata = await operation(connection, customer, message)
             except Refusal:
                 if method not in CHANGES and sabotaged("failures-as-empty"):
                     context.set_trailing_metadata((("x-listing-version", "0"),))
-                    return empty()
+                    return response_type()
                 raise
-            context.set_trailing_metadata(tuple(beside.items()))
+            context.set_trailing_metadata(tuple(metadata.items()))
             return reply
 
-        return answer
+        return handle
 
     @asynccontextmanager
     async def _transaction(self, context: Any) -> AsyncIterator[Connection]:
-        """The database stops when the caller's time is over."""
-        left_s = context.time_remaining()
-        limit_s = LONGEST_S if left_s is None else min(left_s, LONGEST_S)
+        """Open a transaction whose statements time out by the caller's deadline. Raises Refusal 504 if one does."""
+        remaining_s = context.time_remaining()
+        limit_s = LONGEST_S if remaining_s is None else min(remaining_s, LONGEST_S)
         limit_ms = max(1, int(limit_s * 1000))  # 0 would be no limit
         try:
             async with self._database.transaction() as connection:
@@ -90,26 +91,30 @@ class Listings:
     async def _publish(
         self, connection: Connection, customer: Customer, message: rpc.CreateListingRequest, key: str
     ) -> Reply:
-        """A new listing, or the one that this key has made already. Raises Refusal 409 for other content."""
+        """Create a listing, or return the one that was already created with this idempotency key.
+
+        Raises Refusal 409 if the key was used for different content.
+        """
         digest = hashlib.sha256(message.SerializeToString(deterministic=True)).hexdigest()
         cursor = await connection.execute(
             "INSERT INTO idempotency_keys VALUES (%s, %s, nextval('listings_id_seq'))"
             " ON CONFLICT DO NOTHING RETURNING listing_id",
             [key, digest],
         )
-        if new := await cursor.fetchone():
-            reply, beside = await self._side.CreateListing(connection, customer, message, new["listing_id"])
+        if new_key := await cursor.fetchone():
+            reply, metadata = await self._side.CreateListing(connection, customer, message, new_key["listing_id"])
             if sabotaged("ack-before-commit"):
                 await connection.rollback()
-                later(lambda: self._publish_late(customer, message, new["listing_id"]), pause_s=3)
-            return reply, beside
+                later(lambda: self._publish_late(customer, message, new_key["listing_id"]), pause_s=3)
+            return reply, metadata
         cursor = await connection.execute("SELECT * FROM idempotency_keys WHERE key = %s", [key])
-        (known,) = await cursor.fetchall()
-        if known["content_digest"] != digest:
+        (existing_key,) = await cursor.fetchall()
+        if existing_key["content_digest"] != digest:
             raise Refusal(409, "key_conflict", "This key was used for another listing.")
-        (row,) = await self._side.several(connection, [known["listing_id"]])
+        (row,) = await self._side.several(connection, [existing_key["listing_id"]])
         return rpc.CreateListingResponse(listing=listing(row)), versions(row) | {"x-idempotent-replay": "true"}
 
     async def _publish_late(self, customer: Customer, message: rpc.CreateListingRequest, listing_id: int) -> None:
+        """Store a listing that has already been confirmed. Only the sabotage ack-before-commit does this."""
         async with self._database.transaction() as connection:
             await self._side.CreateListing(connection, customer, message, listing_id)

@@ -15,20 +15,22 @@ from svetu.settings import AWAY, Monolith, place
 from svetu.side import of_monolith
 from svetu.tokens import Tokens
 
-CONNECTIONS = 10  # all from the beginning: a load leaves as many as there were
-CONNECTION_S = 0.15  # the wait for one while the database is away: customers may have waited for the service already
-BUSY_S = 2.0  # the wait while all are in use, as when a crash of the service sends everybody here at once
-PATIENCE_S = 0.8  # for the database's answer to a health page; whoever asks waits 1 s
+CONNECTIONS = 10  # all are opened at startup, so that load does not change their number
+# The wait for a connection while the database is down. It is short, as the request may have waited for the service too.
+CONNECTION_S = 0.15
+# The wait while all connections are in use, as when the listings service crashes and every request falls back at once.
+BUSY_S = 2.0
+PATIENCE_S = 0.8  # the timeout of the database's health check; the readiness probe waits 1 s
 
 
 def main() -> None:
-    """Serve until SIGTERM."""
+    """Run the monolith until SIGTERM."""
     settings = Monolith.load()
     if settings.coverage and "coverage" not in sys.modules:
-        # The same process, so whoever knows its number still does. SIGUSR1 writes down which lines have run.
+        # execv keeps the process id, so the process can still be signalled. SIGUSR1 saves the coverage data.
         # Unbuffered: the signal's handler prints, which raises while a buffered log line is being written.
-        measured = ["-u", "-m", "coverage", "run", "--save-signal=USR1", "--source=svetu.monolith"]
-        os.execv(sys.executable, [sys.executable, *measured, "-m", "svetu.monolith"])  # noqa: S606
+        coverage_args = ["-u", "-m", "coverage", "run", "--save-signal=USR1", "--source=svetu.monolith"]
+        os.execv(sys.executable, [sys.executable, *coverage_args, "-m", "svetu.monolith"])  # noqa: S606
     database = Database(
         place(settings.monolith_database, settings.database_password),
         CONNECTIONS,
@@ -48,8 +50,10 @@ def main() -> None:
         of_monolith(),
         settings.marketplace_fallback_to_monolith,
     )
-    connection = again_and_again(listings.watch, pause_s=0.1)
-    service.run((service.wrap(application(marketplace.routes(), database, listings, connection)), settings.port))
+    connection_watcher = again_and_again(listings.watch, pause_s=0.1)
+    service.run(
+        (service.wrap(application(marketplace.routes(), database, listings, connection_watcher)), settings.port)
+    )
 
 
 if __name__ == "__main__":

@@ -1,4 +1,6 @@
-"""The monolith's way to the listings service: one connection, one patience for all attempts, and a breaker."""
+"""The monolith's gRPC client for the listings service, with retries, one deadline per request and a circuit
+breaker.
+"""
 
 import asyncio
 import json
@@ -20,10 +22,11 @@ from svetu.monolith import metrics
 from svetu.settings import Monolith
 from svetu.tokens import Customer
 
-CONNECTED_S = 0.1  # for which a publication waits for a connection; without one nothing is sent
-PING_MS, ANSWER_MS = 5000, 2000  # between two looks at a connection that is silent, and for the answer
+CONNECTED_S = 0.1  # how long a request to publish waits for a connection; without one, it is not sent
+PING_MS = 5000  # the interval between keepalive pings on an idle connection
+ANSWER_MS = 2000  # the timeout of each ping
 READS = ("GetListing", "ListListings", "SearchListings")
-# What the service refuses, as the monolith tells it. These are answers, no failures.
+# The HTTP status and error code for each way in which the service rejects a request. None of these is a failure.
 REFUSED = {
     grpc.StatusCode.INVALID_ARGUMENT: (400, "invalid_request"),
     grpc.StatusCode.UNAUTHENTICATED: (401, "unauthorized"),
@@ -35,7 +38,7 @@ REASONS = {grpc.StatusCode.UNAVAILABLE: "unavailable", grpc.StatusCode.DEADLINE_
 
 
 class Unanswered(Exception):
-    """The service could not answer; `sent` if it may have done what it was asked for."""
+    """A call to the listings service failed. `sent` is true if the service may still have carried it out."""
 
     def __init__(self, reason: str, sent: bool) -> None:
         super().__init__(reason)
@@ -43,7 +46,7 @@ class Unanswered(Exception):
 
 
 class Listings:
-    """The service. `async with` opens the connection, `watch` keeps it."""
+    """A client for the listings service. `async with` opens the channel, and `watch` keeps it connected."""
 
     def __init__(self, settings: Monolith) -> None:
         self._settings = settings
@@ -51,18 +54,18 @@ class Listings:
             fail_max=settings.marketplace_cb_failure_threshold,
             reset_timeout=settings.marketplace_cb_timeout,
             success_threshold=settings.marketplace_cb_success_threshold,
-            exclude=[_is_answer],
+            exclude=[_counts_as_success],
             listeners=[metrics.Watch()],
-            throw_new_error_on_trip=False,  # the last failure is told like the others
+            throw_new_error_on_trip=False,  # report the failure that opens the breaker like any other
         )
 
     async def __aenter__(self) -> Self:
-        pause_ms = int(self._settings.marketplace_grpc_reconnect_backoff * 1000)
+        backoff_ms = int(self._settings.marketplace_grpc_reconnect_backoff * 1000)
         options = {
-            "grpc.service_config": json.dumps(_retries(self._settings)),
-            "grpc.initial_reconnect_backoff_ms": pause_ms,
-            "grpc.min_reconnect_backoff_ms": pause_ms,
-            "grpc.max_reconnect_backoff_ms": pause_ms,  # else it grows to two minutes
+            "grpc.service_config": json.dumps(_retry_config(self._settings)),
+            "grpc.initial_reconnect_backoff_ms": backoff_ms,
+            "grpc.min_reconnect_backoff_ms": backoff_ms,
+            "grpc.max_reconnect_backoff_ms": backoff_ms,  # else it grows to two minutes
             "grpc.keepalive_time_ms": PING_MS,
             "grpc.keepalive_timeout_ms": ANSWER_MS,
             "grpc.keepalive_permit_without_calls": 1,
@@ -83,7 +86,7 @@ class Listings:
         await self._channel.close()
 
     async def watch(self) -> None:
-        """Connect also when nobody asks, and say whether the connection stands; returns when that changes."""
+        """Connect even when idle, export the connection's state as a metric, and return when that state changes."""
         state = self._channel.get_state(try_to_connect=True)
         metrics.CONNECTED.set(state is grpc.ChannelConnectivity.READY)
         await self._channel.wait_for_state_change(state)
@@ -93,24 +96,25 @@ class Listings:
         method: str,
         message: Message,
         customer: Customer,
-        before: Callable[[], Awaitable[None]] | None = None,
-        **beside: str,
+        before_send: Callable[[], Awaitable[None]] | None = None,
+        **extra_metadata: str,
     ) -> tuple[Any, dict[str, str]]:
-        """The reply and what came beside it. Raises Refusal as the service has refused, or Unanswered.
+        """Call a gRPC method on behalf of a customer, and return the reply and its trailing metadata.
 
-        With `before` nothing is sent without a connection, and not before this is done.
+        If `before_send` is given, first wait for a connection, then await it, and only then send the call. Raises
+        Refusal if the service rejects the call, and Unanswered if the call fails.
         """
-        until = time.monotonic() + self._settings.marketplace_microservice_timeout
-        metadata = calls.headers() | {name.replace("_", "-"): value for name, value in beside.items()}
+        deadline = time.monotonic() + self._settings.marketplace_microservice_timeout
+        metadata = calls.headers() | {name.replace("_", "-"): value for name, value in extra_metadata.items()}
         if customer.authorization and not sabotaged("drop-token"):
             metadata["authorization"] = customer.authorization
         try:
             with self._breaker.calling():
-                if before:
-                    await self._connected()
-                    await before()
+                if before_send:
+                    await self._wait_for_connection()
+                    await before_send()
                 call = self._methods[method](
-                    message, timeout=until - time.monotonic(), metadata=tuple(metadata.items())
+                    message, timeout=deadline - time.monotonic(), metadata=tuple(metadata.items())
                 )
                 return await call, {name: str(value) for name, value in await call.trailing_metadata()}
         except CircuitBreakerError:
@@ -118,10 +122,11 @@ class Listings:
             raise Unanswered("breaker_open", sent=False) from None
         except grpc.aio.AioRpcError as error:
             if error.code() in REFUSED:
-                raise _refusal(error) from error
+                raise _to_http_error(error) from error
             raise Unanswered(REASONS.get(error.code(), "error"), sent=True) from error
 
-    async def _connected(self) -> None:
+    async def _wait_for_connection(self) -> None:
+        """Wait briefly for the channel to connect. Raises Unanswered if it does not."""
         try:
             async with asyncio.timeout(CONNECTED_S):
                 await self._channel.channel_ready()
@@ -129,12 +134,12 @@ class Listings:
             raise Unanswered("unavailable", sent=False) from None
 
 
-def _retries(settings: Monolith) -> dict[str, Any]:
-    """gRPC's own way to try again, within the patience for the whole request."""
+def _retry_config(settings: Monolith) -> dict[str, Any]:
+    """Return the gRPC service config that enables retries. All attempts share the request's deadline."""
     if settings.marketplace_retry_max_attempts == 1:
         return {}
     service = {"service": NAME}
-    every = settings.marketplace_retry_methods == "all"
+    retry_all_methods = settings.marketplace_retry_methods == "all"
     policy = {
         "maxAttempts": settings.marketplace_retry_max_attempts,
         "initialBackoff": "0.05s",
@@ -142,24 +147,28 @@ def _retries(settings: Monolith) -> dict[str, Any]:
         "backoffMultiplier": 2,
         "retryableStatusCodes": ["UNAVAILABLE", "CANCELLED"],
     }
-    # An instance that ends cancels the calls that arrive in its last moment. It has not begun them, so a change
-    # may be sent again, too.
-    of_changes = policy if every else policy | {"retryableStatusCodes": ["CANCELLED"]}
+    # A server that shuts down cancels the calls that arrive at the last moment. It has not started them,
+    # so even a write is safe to retry.
+    write_policy = policy if retry_all_methods else policy | {"retryableStatusCodes": ["CANCELLED"]}
     reads = [service | {"method": method} for method in READS]
-    return {"methodConfig": [{"name": reads, "retryPolicy": policy}, {"name": [service], "retryPolicy": of_changes}]}
+    return {"methodConfig": [{"name": reads, "retryPolicy": policy}, {"name": [service], "retryPolicy": write_policy}]}
 
 
-def _is_answer(error: BaseException) -> bool:
-    """Whether the breaker takes it for a success: the service has refused, or the trouble is the monolith's own."""
+def _counts_as_success(error: BaseException) -> bool:
+    """Return whether the circuit breaker should count this error as a successful call.
+
+    That is so if the service rejected the request, or if the error arose in the monolith itself.
+    """
     if isinstance(error, grpc.aio.AioRpcError):
         return error.code() in REFUSED and not sabotaged("breaker-counts-refusals")
     return not isinstance(error, Unanswered)
 
 
-def _refusal(error: grpc.aio.AioRpcError) -> Refusal:
+def _to_http_error(error: grpc.aio.AioRpcError) -> Refusal:
+    """Convert the service's gRPC rejection into the HTTP error for the customer."""
     status, code = REFUSED[error.code()]
-    told = error.details() or ""
+    details = error.details() or ""
     if status != 400:
-        return Refusal(status, code, told)
-    pairs = [part.partition(": ") for part in told.split("; ")]
+        return Refusal(status, code, details)
+    pairs = [part.partition(": ") for part in details.split("; ")]
     return invalid(*({"field": field, "reason": reason} for field, _, reason in pairs), status=status)

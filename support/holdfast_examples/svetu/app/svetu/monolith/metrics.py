@@ -1,4 +1,4 @@
-"""What the monolith counts of the roll-out."""
+"""The monolith's Prometheus metrics for the rollout and the circuit breaker."""
 
 from prometheus_client import Counter, Gauge, Histogram
 from pybreaker import CircuitBreaker, CircuitBreakerListener, CircuitBreakerState
@@ -20,13 +20,14 @@ STATES = {"closed": 0, "half-open": 1, "open": 2}
 
 
 class Watch(CircuitBreakerListener):
-    """Shows what becomes of the breaker in figures and log."""
+    """Reports the circuit breaker's state changes in the metrics and the log."""
 
     def state_change(
         self, _breaker: CircuitBreaker, old_state: CircuitBreakerState | None, new_state: CircuitBreakerState
     ) -> None:
-        """A late failure opens what is open: that is no change."""
-        old, new = old_state.name if old_state else "", new_state.name
+        """Record a state change. Ignore a late failure that opens a breaker which is already open."""
+        old = old_state.name if old_state else ""
+        new = new_state.name
         if old == new:
             return
         STATE.set(STATES[new])

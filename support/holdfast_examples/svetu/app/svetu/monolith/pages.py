@@ -1,4 +1,4 @@
-"""The marketplace as customers see it."""
+"""The marketplace's HTTP API."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from uuid import uuid4
 from google.protobuf.json_format import ParseDict, ParseError
 from google.protobuf.message import Message
 from ref_common import errors
-from ref_common import request as present
+from ref_common import request as request_context
 from ref_common.database import Database
 from ref_common.errors import Refusal
 from ref_common.pages import invalid
@@ -35,7 +35,7 @@ PRICE = re.compile(r'"price":"([0-9.]+)"')
 
 
 class Marketplace:
-    """Served by the monolith itself, or through the listings service, as the router decides."""
+    """The HTTP handlers. Each serves a request locally or through the listings service, as the router decides."""
 
     def __init__(
         self, tokens: Tokens, router: Router, service: Listings, database: Database, side: Side, may_fall_back: bool
@@ -45,117 +45,133 @@ class Marketplace:
         self._publishing = Publishing(database, side, service)
 
     def routes(self) -> list[Route]:
-        """Where the pages are."""
-        one = f"{PATH}/listings/{{id}}"
+        """Return the routes of the HTTP API."""
+        listing_path = f"{PATH}/listings/{{id}}"
         return [
-            Route(one, self._page("get", self._get)),
-            Route(one, self._page("update", self._update), methods=["PUT"]),
-            Route(one, self._page("delete", self._delete), methods=["DELETE"]),
-            Route(f"{PATH}/listings", self._page("create", self._create), methods=["POST"]),
-            Route(f"{PATH}/search", self._page("search", self._search)),
+            Route(listing_path, self._wrap_handler("get", self._get)),
+            Route(listing_path, self._wrap_handler("update", self._update), methods=["PUT"]),
+            Route(listing_path, self._wrap_handler("delete", self._delete), methods=["DELETE"]),
+            Route(f"{PATH}/listings", self._wrap_handler("create", self._create), methods=["POST"]),
+            Route(f"{PATH}/search", self._wrap_handler("search", self._search)),
         ]
 
-    def _page(self, operation: str, work: Page) -> Callable[[Request], Awaitable[Response]]:
-        """Around each page: who asks, and what headers, log and figures say of its way."""
+    def _wrap_handler(self, operation: str, handler: Page) -> Callable[[Request], Awaitable[Response]]:
+        """Wrap a handler so that it authenticates the customer, and reports the routing in headers, logs
+        and metrics.
+        """
 
         async def page(request: Request) -> Response:
-            began, way = time.monotonic(), Way(may_fall_back=self._may_fall_back)
+            started = time.monotonic()
+            routing = Way(may_fall_back=self._may_fall_back)
             try:
-                way.customer = self._tokens.customer(request.headers.get("authorization"))
-                response = await work(request, way)
+                routing.customer = self._tokens.customer(request.headers.get("authorization"))
+                response = await handler(request, routing)
             except Refusal as refusal:
                 response = await errors.refused(request, refusal)
-            response.headers["x-served-side"] = way.served
-            if way.fallback:
-                response.headers["x-fallback"] = way.fallback
+            response.headers["x-served-side"] = routing.served
+            if routing.fallback:
+                response.headers["x-fallback"] = routing.fallback
             if response.status_code == 503:
                 response.headers["retry-after"] = "1"
-            metrics.SECONDS.labels(way.decision.side, operation).observe(time.monotonic() - began)
-            present.note(
-                user_id=way.customer.number,
-                side=way.decision.side,
-                reason=way.decision.reason,
-                served_side=way.served,
-                fallback=way.fallback,
+            metrics.SECONDS.labels(routing.decision.side, operation).observe(time.monotonic() - started)
+            request_context.note(
+                user_id=routing.customer.number,
+                side=routing.decision.side,
+                reason=routing.decision.reason,
+                served_side=routing.served,
+                fallback=routing.fallback,
             )
             return response
 
         return page
 
-    async def _get(self, request: Request, way: Way) -> Response:
-        wanted = _sent(rpc.GetListingRequest(), request.path_params)
-        reply, beside = await self._either(way, "GetListing", wanted, _source(request.query_params))
-        return _answer({"success": True, "data": _shown(reply.listing, beside["x-listing-version"])})
+    async def _get(self, request: Request, routing: Way) -> Response:
+        """Handle GET /listings/{id}: return one listing."""
+        message = _fill_message(rpc.GetListingRequest(), request.path_params)
+        reply, metadata = await self._call_backend(routing, "GetListing", message, _source_type(request.query_params))
+        return _json_response({"success": True, "data": _listing_to_json(reply.listing, metadata["x-listing-version"])})
 
-    async def _search(self, request: Request, way: Way) -> Response:
-        source = _source(request.query_params, "all")
-        wanted = _sent(rpc.SearchListingsRequest(limit=20), request.query_params)
-        reply, beside = await self._either(way, "SearchListings", wanted, None if source == "all" else source)
-        found = list(map(_shown, reply.listings, beside["x-listing-version"].split(",")))
-        return _answer(
-            {"success": True, "data": found, "total": reply.total, "limit": wanted.limit, "offset": wanted.offset}
+    async def _search(self, request: Request, routing: Way) -> Response:
+        """Handle GET /search: return one page of the matching listings."""
+        source = _source_type(request.query_params, "all")
+        message = _fill_message(rpc.SearchListingsRequest(limit=20), request.query_params)
+        reply, metadata = await self._call_backend(
+            routing, "SearchListings", message, None if source == "all" else source
+        )
+        listings = list(map(_listing_to_json, reply.listings, metadata["x-listing-version"].split(",")))
+        return _json_response(
+            {"success": True, "data": listings, "total": reply.total, "limit": message.limit, "offset": message.offset}
         )
 
-    async def _update(self, request: Request, way: Way) -> Response:
-        customer, values = signed_in(way.customer), await _body(request)
-        wanted = _sent(rpc.UpdateListingRequest(), values | request.path_params | {"user_id": customer.number})
-        await self._either(way, "UpdateListing", wanted, _source(values))
-        return _answer({"success": True})
+    async def _update(self, request: Request, routing: Way) -> Response:
+        """Handle PUT /listings/{id}: change a listing."""
+        customer, values = signed_in(routing.customer), await _read_parameters(request)
+        message = _fill_message(rpc.UpdateListingRequest(), values | request.path_params | {"user_id": customer.number})
+        await self._call_backend(routing, "UpdateListing", message, _source_type(values))
+        return _json_response({"success": True})
 
-    async def _delete(self, request: Request, way: Way) -> Response:
-        customer, values = signed_in(way.customer), await _body(request)
-        wanted = _sent(rpc.DeleteListingRequest(), request.path_params | {"user_id": customer.number})
-        await self._either(way, "DeleteListing", wanted, _source(values))
-        return _answer({"success": True})
+    async def _delete(self, request: Request, routing: Way) -> Response:
+        """Handle DELETE /listings/{id}: remove a listing."""
+        customer, values = signed_in(routing.customer), await _read_parameters(request)
+        message = _fill_message(rpc.DeleteListingRequest(), request.path_params | {"user_id": customer.number})
+        await self._call_backend(routing, "DeleteListing", message, _source_type(values))
+        return _json_response({"success": True})
 
-    async def _create(self, request: Request, way: Way) -> Response:
-        customer, values = signed_in(way.customer), await _body(request)
-        source, key = _source(values), request.headers.get("idempotency-key")
+    async def _create(self, request: Request, routing: Way) -> Response:
+        """Handle POST /listings: publish a listing, at most once for each Idempotency-Key."""
+        customer, values = signed_in(routing.customer), await _read_parameters(request)
+        source, key = _source_type(values), request.headers.get("idempotency-key")
         shop = {"storefront_id": values.get("storefront_id") if source == "b2c" else None}
         if source == "b2c" and not shop["storefront_id"]:
             raise invalid({"field": "storefront_id", "reason": "A shop's listing needs its number."}, status=400)
         if key and not UUID_FORM.fullmatch(key):
             raise invalid({"field": "Idempotency-Key", "reason": "A UUID is expected."}, status=400)
-        wanted = _sent(
+        message = _fill_message(
             rpc.CreateListingRequest(currency="RSD", quantity=1), values | shop | {"user_id": customer.number}
         )
-        way.decision = self._router.decide(customer, private=source == "c2c")
-        listing_id, again = await self._publishing.publish(way, wanted, key or str(uuid4()))
-        headers = {"idempotent-replay": "true"} if again else {}
-        return _answer({"success": True, "id": listing_id, "source_type": source}, 201, headers)
+        routing.decision = self._router.decide(customer, private=source == "c2c")
+        listing_id, is_replay = await self._publishing.publish(routing, message, key or str(uuid4()))
+        headers = {"idempotent-replay": "true"} if is_replay else {}
+        return _json_response({"success": True, "id": listing_id, "source_type": source}, 201, headers)
 
-    async def _either(
-        self, way: Way, method: str, message: Message, source: str | None
+    async def _call_backend(
+        self, routing: Way, method: str, message: Message, source: str | None
     ) -> tuple[Any, Mapping[str, str]]:
-        """By the service if the router says so and it answers, else by the monolith itself."""
-        way.decision = self._router.decide(way.customer, private=source == "c2c")
-        way.go()
-        if way.decision.moved:
+        """Run a method in the backend that the router chooses, and return the reply and its metadata.
+
+        If the call to the listings service fails, fall back to the monolith's own database.
+        """
+        routing.decision = self._router.decide(routing.customer, private=source == "c2c")
+        routing.go()
+        if routing.decision.moved:
             try:
-                return await self._service.ask(method, message, way.customer)
+                return await self._service.ask(method, message, routing.customer)
             except Unanswered as failure:
-                way.fall_back(failure)
+                routing.fall_back(failure)
         try:
             async with self._database.transaction() as connection:
-                done: tuple[Any, Mapping[str, str]] = await getattr(self._side, method)(
-                    connection, way.customer, message, source
+                result: tuple[Any, Mapping[str, str]] = await getattr(self._side, method)(
+                    connection, routing.customer, message, source
                 )
-                return done
+                return result
         except Missing as missing:
-            if way.fallback and not missing.removed:  # it may be there on the side that is away
+            if routing.fallback and not missing.removed:  # it may exist in the listings service, which is down
                 raise unavailable() from missing
             raise
 
 
-def _source(values: Mapping[str, Any], otherwise: str = "c2c") -> str:
-    source = values.get("source_type", otherwise)
-    if source not in ("c2c", "b2c", otherwise):
+def _source_type(values: Mapping[str, Any], default: str = "c2c") -> str:
+    """Return the request's source_type, such as "c2c" (private sellers) or "b2c" (shops). Raises Refusal if
+    invalid.
+    """
+    source = values.get("source_type", default)
+    if source not in ("c2c", "b2c", default):
         raise invalid({"field": "source_type", "reason": "It is c2c or b2c."}, status=400)
     return str(source)
 
 
-async def _body(request: Request) -> dict[str, Any]:
-    """What was sent in the address, and as JSON."""
+async def _read_parameters(request: Request) -> dict[str, Any]:
+    """Return the query parameters merged with the JSON body. Raises Refusal 400 if the body is not a JSON object."""
     try:
         values = json.loads(await request.body() or "{}")
     except ValueError:
@@ -165,18 +181,21 @@ async def _body(request: Request) -> dict[str, Any]:
     return dict(request.query_params) | values
 
 
-def _sent(message: M, values: Mapping[str, Any]) -> M:
-    """As the protocol has it. Whether it makes sense is for the side to say that serves the request."""
+def _fill_message(message: M, values: Mapping[str, Any]) -> M:
+    """Fill a protobuf message from the request's values. Raises Refusal 400 if one has the wrong type.
+
+    All further validation is left to the backend that serves the request.
+    """
     try:
         return ParseDict(dict(values), message, ignore_unknown_fields=True)
     except ParseError as error:
-        found = re.search(r"parse (\w+) field", str(error))
-        raise invalid({"field": found[1] if found else "body", "reason": str(error)}, status=400) from None
+        match = re.search(r"parse (\w+) field", str(error))
+        raise invalid({"field": match[1] if match else "body", "reason": str(error)}, status=400) from None
 
 
-def _shown(listing: rpc.Listing, version: str) -> dict[str, Any]:
-    """A listing as customers see it."""
-    shop = listing.storefront_id if listing.HasField("storefront_id") else None
+def _listing_to_json(listing: rpc.Listing, version: str) -> dict[str, Any]:
+    """Convert a protobuf listing into the JSON object of the HTTP API."""
+    storefront_id = listing.storefront_id if listing.HasField("storefront_id") else None
     pictures = [
         {
             "url": picture.url,
@@ -188,14 +207,14 @@ def _shown(listing: rpc.Listing, version: str) -> dict[str, Any]:
     ]
     return {
         "id": listing.id,
-        "source_type": "b2c" if shop else "c2c",
+        "source_type": "b2c" if storefront_id else "c2c",
         "user_id": listing.user_id,
         "category_id": listing.category_id,
         "title": listing.title,
         "description": listing.description,
         "price": f"{listing.price:.2f}",
         "status": listing.status,
-        "storefront_id": shop,
+        "storefront_id": storefront_id,
         "images": pictures,
         "version": int(version),
         "created_at": listing.created_at,
@@ -203,8 +222,10 @@ def _shown(listing: rpc.Listing, version: str) -> dict[str, Any]:
     }
 
 
-def _answer(body: dict[str, Any], status: int = 200, headers: dict[str, str] | None = None) -> Response:
+def _json_response(body: dict[str, Any], status: int = 200, headers: dict[str, str] | None = None) -> Response:
+    """Build a JSON response in which prices are numbers with two decimals."""
     text = json.dumps(body, ensure_ascii=False, separators=(",", ":"))
-    # A price is a number with both decimals, which Python's own do not keep. In a customer's text quotes are escaped.
+    # A float would drop trailing zeros, so prices are strings until here. The pattern cannot match inside a
+    # customer's text, where quotes are escaped.
     text = PRICE.sub(r'"price":\1', text)
     return Response(text, status, headers, "application/json")

@@ -1,4 +1,4 @@
-"""A listing is published once for each key, by one of the two sides."""
+"""Idempotent publishing: each idempotency key creates one listing, in one of the two backends."""
 
 import hashlib
 from collections.abc import AsyncIterator
@@ -19,33 +19,37 @@ from svetu.side import Connection, Side
 
 
 class Publishing:
-    """Writes down first what it is about to do: `open`, `sent` to the service, `done`."""
+    """Publishes listings without duplicates, by first recording each request in the table create_intents.
+
+    An intent's state goes from `open`, through `sent` if it goes to the listings service, to `done`.
+    """
 
     def __init__(self, database: Database, side: Side, service: Listings) -> None:
         self._database, self._side, self._service = database, side, service
 
-    async def publish(self, way: Way, message: rpc.CreateListingRequest, key: str) -> tuple[int, bool]:
-        """The listing's id, and whether it was there already.
+    async def publish(self, routing: Way, message: rpc.CreateListingRequest, key: str) -> tuple[int, bool]:
+        """Publish a listing. Return its id, and whether this idempotency key had already created it.
 
-        What was sent to the service once is never done here. Raises Refusal.
+        A request that was ever sent to the listings service never falls back to the monolith, as that could create a
+        duplicate. Raises Refusal if the request is rejected or its outcome is unknown.
         """
         async with self._transaction() as connection:
-            intent = await self._intent(connection, key, message)
+            intent = await self._lock_intent(connection, key, message)
             if intent["state"] == "done":
                 return intent["listing_id"], True
-            if not way.fallback:
-                way.go()
-            if intent["state"] == "open" and (way.fallback or not way.decision.moved):
-                reply, _ = await self._side.CreateListing(connection, way.customer, message)
-                await self._done(connection, key, reply.listing.id)
+            if not routing.fallback:
+                routing.go()
+            if intent["state"] == "open" and (routing.fallback or not routing.decision.moved):
+                reply, _ = await self._side.CreateListing(connection, routing.customer, message)
+                await self._mark_done(connection, key, reply.listing.id)
                 return reply.listing.id, False
         sent_before = intent["state"] == "sent"
         try:
-            reply, beside = await self._service.ask(
+            reply, metadata = await self._service.ask(
                 "CreateListing",
                 message,
-                way.customer,
-                before=None if sent_before else lambda: self._about_to_send(key),
+                routing.customer,
+                before_send=None if sent_before else lambda: self._mark_sent(key),
                 x_idempotency_key=key,
             )
         except Unanswered as failure:
@@ -53,21 +57,25 @@ class Publishing:
                 if not sabotaged("fallback-on-unknown"):
                     raise unavailable("outcome_unknown") from failure
                 key = str(uuid4())
-            way.fall_back(failure)
-            return await self.publish(way, message, key)
+            routing.fall_back(failure)
+            return await self.publish(routing, message, key)
         except Refusal as refusal:
-            if refusal.status < 500:  # else it is the monolith's own database that is away
+            if refusal.status < 500:  # a 5xx means that the monolith's own database is down
                 async with self._transaction() as connection:
                     await connection.execute("DELETE FROM create_intents WHERE key = %s", [key])
             raise
-        way.served = MICROSERVICE
+        routing.served = MICROSERVICE
         async with self._database.transaction("outcome_unknown") as connection:
-            await self._done(connection, key, reply.listing.id)
-        return reply.listing.id, "x-idempotent-replay" in beside
+            await self._mark_done(connection, key, reply.listing.id)
+        return reply.listing.id, "x-idempotent-replay" in metadata
 
     @asynccontextmanager
     async def _transaction(self) -> AsyncIterator[Connection]:
-        """If the database is away before, nothing has happened; if it goes meanwhile, nobody knows."""
+        """Open a transaction. Raises Refusal 503 if the database is down.
+
+        The error code is temporarily_unavailable if nothing was started, and outcome_unknown if the database failed
+        midway.
+        """
         try:
             async with self._database.transaction("outcome_unknown") as connection:
                 yield connection
@@ -76,8 +84,12 @@ class Publishing:
                 raise unavailable() from refusal
             raise
 
-    async def _intent(self, connection: Connection, key: str, message: rpc.CreateListingRequest) -> DictRow:
-        """What is known of this key; whoever uses it, too, waits. Raises Refusal 409 for other content."""
+    async def _lock_intent(self, connection: Connection, key: str, message: rpc.CreateListingRequest) -> DictRow:
+        """Lock and return the create_intents row for this idempotency key, inserting it if it is new.
+
+        Other requests with the same key wait for the lock. Raises Refusal 409 if the key was used for different
+        content.
+        """
         digest = hashlib.sha256(message.SerializeToString(deterministic=True)).hexdigest()
         await connection.execute(
             "INSERT INTO create_intents (key, user_id, content_digest) VALUES (%s, %s, %s) ON CONFLICT DO NOTHING",
@@ -89,15 +101,17 @@ class Publishing:
             raise Refusal(409, "key_conflict", "This key was used for another listing.")
         return intent
 
-    async def _about_to_send(self, key: str) -> None:
+    async def _mark_sent(self, key: str) -> None:
+        """Record that the request with this idempotency key is about to be sent to the listings service."""
         async with self._transaction() as connection:
             cursor = await connection.execute(
                 "UPDATE create_intents SET state = 'sent' WHERE key = %s AND state <> 'done'", [key]
             )
-            if not cursor.rowcount:  # the same request, sent twice at once: the other one was faster
+            if not cursor.rowcount:  # a concurrent request with the same key has finished first
                 raise unavailable("outcome_unknown")
 
-    async def _done(self, connection: Connection, key: str, listing_id: int) -> None:
+    async def _mark_done(self, connection: Connection, key: str, listing_id: int) -> None:
+        """Record that the request with this idempotency key has created the listing."""
         await connection.execute(
             "UPDATE create_intents SET state = 'done', listing_id = %s WHERE key = %s", [listing_id, key]
         )

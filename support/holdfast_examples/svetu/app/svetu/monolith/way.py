@@ -1,4 +1,4 @@
-"""Which side serves one request."""
+"""Tracks which backend serves one request."""
 
 from dataclasses import dataclass, field
 
@@ -13,7 +13,10 @@ from svetu.tokens import Customer
 
 @dataclass
 class Way:
-    """As headers, log and figures tell it. A request that was refused before anything was decided has no reason."""
+    """How one request was routed, for the response headers, the log and the metrics.
+
+    If the request is rejected before the router has decided, the decision's reason is empty.
+    """
 
     customer: Customer = field(default_factory=Customer)
     decision: Decision = field(default_factory=Decision)
@@ -22,13 +25,13 @@ class Way:
     may_fall_back: bool = True
 
     def go(self) -> None:
-        """The request is sent where the router says; what can be answered without that is never counted."""
+        """Record that the request goes to the chosen backend. Requests that never get this far are not counted."""
         metrics.ROUTES.labels(self.decision.side, self.decision.user_type).inc()
         metrics.REASONS.labels(self.decision.reason).inc()
         self.served = MICROSERVICE if self.decision.moved else MONOLITH
 
     def fall_back(self, failure: Unanswered) -> None:
-        """The monolith answers in place of the service. Raises Refusal 503 if that is switched off."""
+        """Record that the monolith responds in place of the service. Raises Refusal 503 if fallback is disabled."""
         if not self.may_fall_back:
             raise unavailable() from failure
         self.served, self.fallback = MONOLITH, failure.reason
@@ -36,5 +39,5 @@ class Way:
 
 
 def unavailable(code: str = "temporarily_unavailable") -> Refusal:
-    """Nobody can answer, or nobody knows."""
+    """Return the 503 error for this code, which is "temporarily_unavailable" or "outcome_unknown"."""
     return Refusal(503, code, AWAY[code])

@@ -1,1 +1,1 @@
-"""The copier: keeps the private sellers' listings of both sides equal."""
+"""The copier: replicates private sellers' listings between the monolith and the listings service."""

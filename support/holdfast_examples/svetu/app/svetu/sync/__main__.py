@@ -10,15 +10,15 @@ from svetu.settings import AWAY, Rollout, place
 from svetu.side import of_listings, of_monolith
 from svetu.sync.copy import Copier
 
-PAUSE_S = 0.5  # between two looks for changes
-CONNECTIONS = 3  # for each database: one for each direction, and one to look whether it answers
-CONNECTION_S = 1.0  # the longest wait for one
-PATIENCE_S = 0.4  # for the answer of each to a health page; whoever asks waits 1 s
+PAUSE_S = 0.5  # between two polls for changes
+CONNECTIONS = 3  # per database: one for each direction, and one for health checks
+CONNECTION_S = 1.0  # the longest wait for a connection
+PATIENCE_S = 0.4  # the timeout of each database's health check; the readiness probe waits 1 s
 USER = "sync"  # in both databases
 
 
 class Settings(Rollout):
-    """Of this program."""
+    """The copier's settings."""
 
     service_name: str = "listings-sync"
     port: int = 9105
@@ -27,7 +27,7 @@ class Settings(Rollout):
 
 
 def main() -> None:
-    """Copy until SIGTERM, as long as the roll-out is switched on."""
+    """Run the copier until SIGTERM. It copies nothing if the rollout is switched off."""
     settings = Settings.load()
     databases = [
         Database(place(url, password, USER), CONNECTIONS, CONNECTION_S, settings.service_name, AWAY)
@@ -39,16 +39,17 @@ def main() -> None:
     monolith, listings = zip(databases, (of_monolith(), of_listings()), strict=True)
 
     async def ready() -> str:
+        """Return why a database is unavailable, or an empty string if both respond."""
         reasons = [await database.ready(PATIENCE_S) for database in databases]
         return "; ".join(filter(None, reasons))
 
     service = Service(settings, ready)
-    work = [
+    copy_loops = [
         again_and_again(Copier(direction, *source, *target).copy, PAUSE_S)
         for direction, source, target in (("to-listings", monolith, listings), ("to-monolith", listings, monolith))
         if settings.switched_on and settings.listings_sync_directions in ("both", direction)
     ]
-    service.run((service.wrap(application([], *databases, *work)), settings.port))
+    service.run((service.wrap(application([], *databases, *copy_loops)), settings.port))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Copies what has changed on one side to the other."""
+"""Copies changed listings from one backend's database to the other's."""
 
 from dataclasses import dataclass
 
@@ -17,17 +17,20 @@ COLUMNS = (
     *("id", "uuid", "user_id", "storefront_id", "source_type", "title", "description", "price", "currency"),
     *("category_id", "status", "quantity", "version", "created_at", "updated_at", "deleted_at", "is_deleted"),
 )
-WRITE = (  # unless the target has something newer
-    f"INSERT INTO {{listings}} AS known ({', '.join(COLUMNS)})"  # noqa: S608, the names are those above
-    f" VALUES ({', '.join(f'%({name})s' for name in COLUMNS)})"
-    f" ON CONFLICT (id) DO UPDATE SET {', '.join(f'{name} = excluded.{name}' for name in COLUMNS)}"
+_COLUMN_LIST = ", ".join(COLUMNS)
+_PLACEHOLDERS = ", ".join(f"%({name})s" for name in COLUMNS)
+_ASSIGNMENTS = ", ".join(f"{name} = excluded.{name}" for name in COLUMNS)
+WRITE = (  # inserts or updates a listing, unless the target has a newer version
+    f"INSERT INTO {{listings}} AS known ({_COLUMN_LIST})"  # noqa: S608, the names are constants
+    f" VALUES ({_PLACEHOLDERS})"
+    f" ON CONFLICT (id) DO UPDATE SET {_ASSIGNMENTS}"
     " WHERE (excluded.version, excluded.updated_at) > (known.version, known.updated_at)"
 )
 
 
 @dataclass(frozen=True)
 class Copier:
-    """One direction: `to-listings` or `to-monolith`."""
+    """Replicates listings in one direction: `to-listings` or `to-monolith`."""
 
     direction: str
     source: Database
@@ -36,12 +39,14 @@ class Copier:
     target_side: Side
 
     async def copy(self) -> None:
-        """Until nothing is left. A crash on the way repeats a copy that changes nothing."""
-        while await self._some() == AT_ONCE:
+        """Copy changes until the outbox is empty. After a crash a batch may be copied again, which is harmless."""
+        while await self._copy_batch() == AT_ONCE:
             pass
 
-    async def _some(self) -> int:
-        """How many changes were taken. They are struck off the list when the target has them for good."""
+    async def _copy_batch(self) -> int:
+        """Copy one batch of changes, and return its size. They leave the outbox only after the target has
+        committed.
+        """
         pending = PENDING.labels(self.direction)
         async with self.source.transaction() as source:
             cursor = await source.execute("SELECT count(*) AS left FROM sync_outbox")
@@ -60,19 +65,21 @@ class Copier:
                 async with self.target.transaction() as target:
                     await target.execute("SET LOCAL svetu.copying = 'on'")
                     for listing in listings:
-                        await self._write(target, listing)
+                        await self._upsert_listing(target, listing)
                 message = f"{len(listings)} listings are copied"
                 log.event("copy", message, direction=self.direction, count=len(listings))
         pending.dec(len(changes))
         return len(changes)
 
-    async def _write(self, target: Connection, listing: DictRow) -> None:
+    async def _upsert_listing(self, target: Connection, listing: DictRow) -> None:
+        """Write a listing with its pictures and attributes to the target, unless the target is already up to date."""
         if sabotaged("sync-whole-prices"):
             listing["price"] = max(1, int(listing["price"]))
         if sabotaged("sync-reversed-pictures"):
-            places = [picture["display_order"] for picture in reversed(listing["images"])]
+            positions = [picture["display_order"] for picture in reversed(listing["images"])]
             listing["images"] = [
-                picture | {"display_order": place} for picture, place in zip(listing["images"], places, strict=True)
+                picture | {"display_order": position}
+                for picture, position in zip(listing["images"], positions, strict=True)
             ]
         statement = WRITE + " AND false" if sabotaged("sync-insert-only") else WRITE
         written = await self.target_side.execute(target, statement, listing)

@@ -27,7 +27,7 @@ CREATE TABLE listings (
 CREATE INDEX ON listings (created_at DESC, id) WHERE status = 'active' AND NOT is_deleted;
 CREATE INDEX ON listings USING gin (to_tsvector('simple', title || ' ' || description));
 
--- Whether a text has every word of a query; the last letters of each word may be missing.
+-- Returns whether a document contains every word of a query. Each word also matches as a prefix.
 CREATE FUNCTION matches(document tsvector, query text) RETURNS boolean LANGUAGE sql IMMUTABLE AS $$
   SELECT document @@ replace(plainto_tsquery('simple', query)::text || ' ', ''' ', ''':* ')::tsquery
 $$;

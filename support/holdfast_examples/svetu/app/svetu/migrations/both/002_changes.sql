@@ -3,14 +3,14 @@ CREATE TABLE sync_outbox (
   listing_id bigint NOT NULL,
   written_at timestamptz NOT NULL DEFAULT now()
 );
--- Counts the changes of a listing and notes that it is to be copied, unless the change is a copy itself.
+-- Raises a listing's version and queues it for replication, unless the change comes from the copier.
 CREATE FUNCTION note_change() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
   IF current_setting('svetu.copying', true) = 'on' THEN
     RETURN NEW;
   END IF;
   IF TG_OP = 'UPDATE' THEN
-    -- A removal is final: it counts more than all changes made on the other side meanwhile.
+    -- A deletion is final: its version must exceed that of any concurrent changes in the other backend.
     NEW.version := OLD.version + CASE WHEN NEW.is_deleted THEN 1000000 ELSE 1 END;
     NEW.updated_at := clock_timestamp();
   END IF;

@@ -1,4 +1,4 @@
-ALTER TABLE listings ALTER COLUMN id RESTART WITH 1000000000;   -- the number tells where a listing was born
+ALTER TABLE listings ALTER COLUMN id RESTART WITH 1000000000;   -- the id shows which backend created a listing
 CREATE TABLE idempotency_keys (
   key text PRIMARY KEY,
   content_digest text NOT NULL,

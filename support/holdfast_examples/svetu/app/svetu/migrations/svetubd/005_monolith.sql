@@ -1,4 +1,4 @@
--- What the monolith has always called them.
+-- The monolith keeps its legacy table and column names.
 ALTER TABLE listings RENAME TO marketplace_listings;
 ALTER TABLE categories RENAME TO marketplace_categories;
 ALTER TABLE listing_images RENAME COLUMN is_primary TO is_main;

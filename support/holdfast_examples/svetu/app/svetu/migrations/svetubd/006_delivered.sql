@@ -1,4 +1,5 @@
--- Listings 1 to 42 of sellers 101 to 120: 38 private ones for sale, 2 private ones that are not (39, 40), 2 of shops (41, 42).
+-- Seed data: 42 listings of sellers 101 to 120. Listings 1 to 38 are private and for sale, 39 and 40 are private and
+-- not for sale, and 41 and 42 belong to shops.
 INSERT INTO marketplace_listings
   (user_id, storefront_id, source_type, title, description, price, category_id, status, created_at, updated_at)
 SELECT
@@ -13,7 +14,7 @@ SELECT
   moment,
   moment
 FROM generate_series(1, 42) AS n, LATERAL (SELECT now() - n * interval '17 hours' AS moment) AS earlier;
--- One to three pictures for each of the first 15, the last one being the main one.
+-- The first 15 listings get one to three pictures each. The last picture is the main one.
 INSERT INTO listing_images (listing_id, url, thumbnail_url, display_order, is_main)
 SELECT n, '/pictures/' || n || '-' || place || '.jpg', '/pictures/' || n || '-' || place || '-small.jpg', place, place = n % 3
 FROM generate_series(1, 15) AS n, generate_series(0, n % 3) AS place;
