@@ -7,6 +7,6 @@ wait_for:
   - Deployment/listings
   - Deployment/monolith
   - Deployment/listings-sync
-switches:                          # of sabotages: words in the setting SABOTAGE, and who reads it at start
+switches:                          # for sabotages: where SABOTAGE is set, and who reads it at startup
   configmap: svetu-common
   read_by: [Deployment/listings, Deployment/monolith, Deployment/listings-sync]

@@ -1,4 +1,4 @@
-# Images of the reference system.
+# The container images of this example.
 - common: [postgres, fault-proxy]
 - names: [docker.io/holdfast/svetu:1]
   containerfile: ../common/images/programs/Containerfile

@@ -1,5 +1,5 @@
-# The marketplace under test, described for the suite. A real deployment gets a copy of this file with its own values.
-# What each key means: support/docs/profile-reference.md, and for `own` the README.md beside this file.
+# Describes the example marketplace to holdfast. For a real deployment, copy this file and put in your own values.
+# The keys are explained in support/docs/profile-reference.md, and those of `own` in the README.md beside this file.
 promises: [svetu]
 cluster: {namespace: svetu}
 workloads:
@@ -41,7 +41,7 @@ web:
     workloads: [monolith]
 fault_proxy: {routes: {listings service: 50051}}
 own:
-  signing_key: svetu-jwt-signing/private.pem   # the suite makes the sign-ins of its customers with it
-  rollout: svetu-rollout                       # the ConfigMap with the settings of the roll-out
+  signing_key: svetu-jwt-signing/private.pem   # holdfast signs its test customers' JWTs with this key
+  rollout: svetu-rollout                       # the ConfigMap with the rollout settings
   invited: [1, 2, 3]                           # customers who use the listings service before everyone else
-  search_index: true                           # the listings service searches its own index, and can be asked for it
+  search_index: true                           # the listings service searches its own index, and reports that

@@ -1,5 +1,5 @@
--- Roles and the database itself, the same for both sides. Run once, on an empty server, by `postgres-alone`; the tables are
--- made by the program that owns them.
+-- Creates the roles and the database, in the same way for both backends. `postgres-alone` runs it once, on an empty
+-- server. Each backend's migrations create its tables.
 \getenv database DATABASE
 \getenv owner OWNER
 \getenv app_password app-password

@@ -1,8 +1,8 @@
-# What both databases have beside the common server.
+# A patch for both databases, on top of the examples' common PostgreSQL server.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the objects
 spec:
   template:
     spec:
@@ -11,7 +11,7 @@ spec:
       containers:
         - name: postgres
           resources:
-            requests: {cpu: 120m, memory: 96Mi}   # it works within the 500 ms of a call, too
+            requests: {cpu: 120m, memory: 96Mi}   # its queries count towards a call's 500 ms timeout
             limits: {memory: 384Mi}
   volumeClaimTemplates:
     - metadata: {name: data}

@@ -1,4 +1,4 @@
-# Each side has a PostgreSQL of its own; what the two have in common is in database.yaml.
+# Each backend has its own PostgreSQL server. Their shared settings are in database.yaml.
 apiVersion: v1
 kind: Service
 metadata:

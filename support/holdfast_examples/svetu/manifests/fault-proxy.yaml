@@ -1,4 +1,4 @@
-# Stands between the monolith and the listings service when a scenario sets LISTINGS_GRPC_URL to it.
+# The fault proxy sits between the monolith and the listings service when a scenario sets LISTINGS_GRPC_URL to it.
 apiVersion: v1
 kind: ConfigMap
 metadata:

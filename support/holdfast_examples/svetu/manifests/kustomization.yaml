@@ -1,4 +1,4 @@
-# The whole marketplace. Its namespace is said here only; no other file names it.
+# The whole marketplace. No other manifest names its namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: svetu
@@ -29,13 +29,13 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/image
         value: holdfast/svetu:1
-  # A call has 500 ms. With the common 10m its programs waited up to 430 ms for a processor beside other systems.
+  # A call times out after 500 ms. With the default request of 10m, these pods waited up to 430 ms for CPU on a shared node.
   - target: {kind: Deployment, labelSelector: owns=database}
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
         value: 80m
-  # It uses that much at the promised 50 requests a second, and must not wait for a pod that starts beside it.
+  # The monolith uses this much at the promised 50 requests per second, and a starting pod must not starve it of CPU.
   - target: {kind: Deployment, name: monolith}
     patch: |-
       - op: replace

@@ -1,8 +1,8 @@
-# What the two programs with a database of their own have beside the component.
+# A patch for the two programs that own a database, on top of the common `service` component.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: any                          # the target of the patch decides
+  name: any                          # ignored: the patch's target selects the objects
 spec:
   template:
     spec:
@@ -17,10 +17,10 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: run, mountPath: /run/service}
-          resources:                 # it ends before the program begins, so it asks for no share of its own
+          resources:                 # it exits before the main container starts, so it adds nothing to the pod's requests
             requests: {cpu: 10m, memory: 80Mi}
             limits: {memory: 256Mi}
       containers:
         - name: service
           livenessProbe:
-            terminationGracePeriodSeconds: 5   # a process that stands still cannot end in good order
+            terminationGracePeriodSeconds: 5   # a hung process cannot shut down gracefully

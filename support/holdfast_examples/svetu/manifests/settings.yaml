@@ -1,11 +1,11 @@
-# The namespace, and what the marketplace's programs are told; they read it once, at start.
+# The namespace, and the settings of the marketplace's programs. They read them once, at startup.
 apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
   labels:
     app: svetu
-    holdfast.dev/faults: allowed   # the suite may break things here
+    holdfast.dev/faults: allowed   # holdfast may inject faults here
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -13,9 +13,9 @@ metadata:
   name: svetu-rollout              # who is served by the listings service
   labels: {app: svetu}
 data:
-  USE_MARKETPLACE_MICROSERVICE: "true"     # the main switch; only this very word is on
-  MARKETPLACE_ROLLOUT_PERCENT: "0"         # share of the ordinary customers
-  MARKETPLACE_CANARY_USER_IDS: "1,2,3"     # those who are invited
+  USE_MARKETPLACE_MICROSERVICE: "true"     # the feature flag; only exactly "true" enables it
+  MARKETPLACE_ROLLOUT_PERCENT: "0"         # the percentage of ordinary customers
+  MARKETPLACE_CANARY_USER_IDS: "1,2,3"     # the invited customers
   LISTINGS_GRPC_URL: listings:50051
   LISTINGS_SYNC_DIRECTIONS: both           # or to-listings, or to-monolith
 ---
@@ -25,16 +25,16 @@ metadata:
   name: svetu-monolith
   labels: {app: svetu}
 data:
-  MARKETPLACE_MICROSERVICE_TIMEOUT: 500ms  # patience for one request, all attempts included
+  MARKETPLACE_MICROSERVICE_TIMEOUT: 500ms  # the deadline of one request, including retries
   MARKETPLACE_RETRY_MAX_ATTEMPTS: "3"
   MARKETPLACE_RETRY_METHODS: reads         # or all
   MARKETPLACE_CB_FAILURE_THRESHOLD: "5"    # failures in a row that open the breaker
   MARKETPLACE_CB_SUCCESS_THRESHOLD: "2"    # successes that close it again
-  MARKETPLACE_CB_TIMEOUT: 5s               # before the first trial
+  MARKETPLACE_CB_TIMEOUT: 5s               # how long it stays open before a trial call
   MARKETPLACE_FALLBACK_TO_MONOLITH: "true"
   MARKETPLACE_ADMIN_OVERRIDE: "true"       # staff are served by the listings service
   MARKETPLACE_GRPC_RECONNECT_BACKOFF: 1s   # between two attempts to connect
-  COVERAGE: "false"                        # measure which lines run
+  COVERAGE: "false"                        # whether to measure code coverage
 ---
 apiVersion: v1
 kind: ConfigMap

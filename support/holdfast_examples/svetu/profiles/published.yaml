@@ -1,5 +1,5 @@
-# A marketplace that has only what its team has published: copy this file and put in your names.
-# What runs and what is skipped: the example's README.md. Switch on each key of `own` that your marketplace has.
+# A profile for the real marketplace, based only on what its team has published. Copy it and put in your own names.
+# The example's README.md says what is skipped. Switch on each key of `own` that your marketplace supports.
 promises: [svetu]
 cluster: {namespace: svetu}
 workloads:
@@ -22,8 +22,8 @@ web:
     page: /api/v1/marketplace/listings/1?source_type=c2c
     workloads: [monolith]
 own:
-  signing_key: svetu-jwt-signing/private.pem   # the suite makes the sign-ins of its customers with it
-  rollout: svetu-rollout                       # the ConfigMap with the settings of the roll-out
+  signing_key: svetu-jwt-signing/private.pem   # holdfast signs its test customers' JWTs with this key
+  rollout: svetu-rollout                       # the ConfigMap with the rollout settings
   invited: [1, 2, 3]                           # customers who use the listings service before everyone else
   grpc_package: listings.v1                    # listingssvc.v1 in later versions
   search_index: false

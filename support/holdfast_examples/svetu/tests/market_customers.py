@@ -1,4 +1,4 @@
-"""Customers of the marketplace, and their identity provider."""
+"""Test customers of the marketplace, and the key that signs their tokens."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ import jwt
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-INVITED, ORDINARY, STAFF = 1, 7, 900  # their numbers
+INVITED, ORDINARY, STAFF = 1, 7, 900  # user ids
 KEY = rsa.generate_private_key(public_exponent=65537, key_size=2048)
 PUBLIC = KEY.public_key().public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
 
 
-def token(number: int, *, key: Any = KEY, algorithm: str = "RS256", **claims: Any) -> dict[str, str]:
-    """The header of a customer who is signed in; claims replace the usual ones."""
-    usual = {
+def token(user_id: int, *, key: Any = KEY, algorithm: str = "RS256", **claims: Any) -> dict[str, str]:
+    """Return the Authorization header of a signed-in user. `claims` override the default JWT claims."""
+    default_claims = {
         "iss": "svetu",
-        "sub": str(number),
-        "user_id": number,
-        "email": f"{number}@example.org",
-        "roles": ["admin"] if number == STAFF else [],
+        "sub": str(user_id),
+        "user_id": user_id,
+        "email": f"{user_id}@example.org",
+        "roles": ["admin"] if user_id == STAFF else [],
         "exp": int(time.time()) + 600,
     }
-    return {"authorization": f"Bearer {jwt.encode(usual | claims, key, algorithm)}"}
+    return {"authorization": f"Bearer {jwt.encode(default_claims | claims, key, algorithm)}"}

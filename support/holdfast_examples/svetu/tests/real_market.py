@@ -1,6 +1,6 @@
-"""The whole marketplace as real processes: two PostgreSQL servers, three programs, and a line between two of them.
+"""Runs the marketplace as local processes: two PostgreSQL servers, three programs and a fault proxy.
 
-A test file that needs it names this module in `pytest_plugins`: then all files share one marketplace.
+A test file that needs it names this module in `pytest_plugins`, so that all files share one marketplace.
 """
 
 from __future__ import annotations
@@ -27,39 +27,41 @@ from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]
 PATH = "/api/v1/marketplace"
-PASSWORDS = {f"{who}-password": f"{who}-word" for who in ("app", "sync", "auditor")}
+PASSWORDS = {f"{role}-password": f"{role}-word" for role in ("app", "sync", "auditor")}
 
 
-def delivered() -> dict[str, str]:
-    """All settings as they are delivered."""
-    documents = yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
-    return {name: value for one in documents for name, value in one.get("data", {}).items()}
+def _deployed_settings() -> dict[str, str]:
+    """Return the settings of all ConfigMaps in manifests/settings.yaml."""
+    settings: dict[str, str] = {}
+    for document in yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text()):
+        settings.update(document.get("data", {}))
+    return settings
 
 
 class Database(Postgres):
-    """One side's server, and what an auditor reads there."""
+    """The PostgreSQL server of one backend."""
 
     def __init__(self, folder: Path, name: str, owner: str) -> None:
         super().__init__(folder, HOME / "manifests" / "database.sql", PASSWORDS | {"DATABASE": name, "OWNER": owner})
         self.url, self._name = f"postgresql://{owner}@{HERE}:{self.port}/{name}", name
 
     def rows(self, query: str, *values: Any) -> list[DictRow]:
-        """What the database says."""
-        place = {"host": HERE, "port": self.port, "dbname": self._name, "user": "auditor", "password": "auditor-word"}
-        with psycopg.connect(**place, row_factory=dict_row) as connection:
+        """Run a query as the read-only user `auditor`, and return the rows."""
+        params = {"host": HERE, "port": self.port, "dbname": self._name, "user": "auditor", "password": "auditor-word"}
+        with psycopg.connect(**params, row_factory=dict_row) as connection:
             return connection.execute(query, values).fetchall()
 
 
 class Monolith(Program):
-    """A monolith, and its customers."""
+    """A monolith process, with methods that send it customers' requests."""
 
     def ask(self, method: str, path: str, customer: int = 0, headers: Any = None, **options: Any) -> httpx.Response:
-        """A customer's request below the marketplace's address; 0 is a visitor."""
-        signed = token(customer) if customer else {}
-        return ANYBODY.request(f"{method}", f"{self.url}{PATH}{path}", headers=signed | (headers or {}), **options)
+        """Send a request to the marketplace's API as the user with the id `customer`. 0 is a visitor."""
+        auth = token(customer) if customer else {}
+        return ANYBODY.request(f"{method}", f"{self.url}{PATH}{path}", headers=auth | (headers or {}), **options)
 
     def listing(self, listing_id: int, customer: int = 0, **options: Any) -> httpx.Response:
-        """The page of a private seller's listing."""
+        """Request a private seller's listing."""
         return self.ask("GET", f"/listings/{listing_id}", customer, **options)
 
     def publish(self, customer: int, key: str | None = None, **changes: Any) -> httpx.Response:
@@ -69,71 +71,75 @@ class Monolith(Program):
 
 
 class Market:
-    """Both databases, the listings service behind a fault proxy, the copier and a monolith. All ends with `ending`."""
+    """Both databases, the listings service behind a fault proxy, the copier and a monolith. `cleanup` stops them."""
 
-    def __init__(self, folder: Path, logs: Path, ending: ExitStack) -> None:
-        self._logs, self._ending = logs, ending
+    def __init__(self, folder: Path, logs: Path, cleanup: ExitStack) -> None:
+        self._logs, self._cleanup = logs, cleanup
         self.databases: dict[str, Database] = {}
         for side, name, owner in (("monolith", "svetubd", "svetu_app"), ("listings", "listings", "listings_app")):
-            place = folder / side
-            place.mkdir()
-            self.databases[side] = Database(place, name, owner)
-            ending.callback(self.databases[side].stop)
-        image = surroundings(HOME / "requirements.txt")
-        self._told = delivered() | {
-            **image,
-            "PYTHONPATH": f"{image['PYTHONPATH']}:{HOME / 'app'}",
+            data_folder = folder / side
+            data_folder.mkdir()
+            self.databases[side] = Database(data_folder, name, owner)
+            cleanup.callback(self.databases[side].stop)
+        image_env = surroundings(HOME / "requirements.txt")
+        self._env = _deployed_settings() | {
+            **image_env,
+            "PYTHONPATH": f"{image_env['PYTHONPATH']}:{HOME / 'app'}",
             "MONOLITH_DATABASE": self.databases["monolith"].url,
             "LISTINGS_DATABASE": self.databases["listings"].url,
             "DATABASE_PASSWORD": "app-word",
             "MONOLITH_PASSWORD": "sync-word",
             "LISTINGS_PASSWORD": "sync-word",
             "JWT_PUBLIC_KEY": PUBLIC.decode(),
-            "MARKETPLACE_MICROSERVICE_TIMEOUT": "3s",  # longer than delivered: the tests' machine may be busy
+            "MARKETPLACE_MICROSERVICE_TIMEOUT": "3s",  # longer than in the manifests, as the test machine may be busy
             "MARKETPLACE_CB_TIMEOUT": "1s",
             "DRAIN_S": "0",
             "COVERAGE_FILE": str(logs / ".coverage"),
         }
         for side in self.databases:
-            subprocess.run([PYTHON, "-m", "svetu.migrate", side], env=self._told, check=True, stdout=subprocess.DEVNULL)
-        rpc_port, routed = free_port(), free_port()
-        self.proxy = FaultProxy(logs, own_address(), f"listings grpc {routed} {HERE}:{rpc_port}")
-        ending.callback(self.proxy.kill)
-        self.direct, self._told["LISTINGS_GRPC_URL"] = f"{HERE}:{rpc_port}", f"{self.proxy.address}:{routed}"
+            subprocess.run([PYTHON, "-m", "svetu.migrate", side], env=self._env, check=True, stdout=subprocess.DEVNULL)
+        rpc_port, proxy_port = free_port(), free_port()
+        self.proxy = FaultProxy(logs, own_address(), f"listings grpc {proxy_port} {HERE}:{rpc_port}")
+        cleanup.callback(self.proxy.kill)
+        self.direct = f"{HERE}:{rpc_port}"
+        self._env["LISTINGS_GRPC_URL"] = f"{self.proxy.address}:{proxy_port}"
         self.listings = self.start("listings", RPC_PORT=str(rpc_port))
         self.copier = self.start("sync")
         self.monolith = self.start("monolith")
 
     def start(self, name: str, **settings: str) -> Any:
-        """One more instance of a program, with settings of its own; ready when it is returned."""
-        kind = Monolith if name == "monolith" else Program
-        program = kind(f"svetu.{name}", self._logs, self._told | {"PORT": str(free_port())} | settings)
-        self._ending.callback(program.kill)
+        """Start another process of a program with these settings overridden, and return it once it is ready."""
+        program_class = Monolith if name == "monolith" else Program
+        program = program_class(f"svetu.{name}", self._logs, self._env | {"PORT": str(free_port())} | settings)
+        self._cleanup.callback(program.kill)
         until(program.ready)
         return program
 
     def rows(self, side: str, query: str, *values: Any) -> list[DictRow]:
-        """What one side's database says."""
+        """Run a query in the database of a backend, "monolith" or "listings", and return the rows."""
         return self.databases[side].rows(query, *values)
 
     def call(self, method: str, message: Any, headers: dict[str, str] | None = None) -> tuple[Any, dict[str, str]]:
-        """The listings service's reply, and what comes beside it. Raises RpcError."""
-        reply = rpc.DESCRIPTOR.services_by_name["ListingsService"].methods_by_name[method].output_type.name
+        """Call the listings service directly, and return its reply and trailing metadata. Raises RpcError
+        on failure.
+        """
+        reply_type = rpc.DESCRIPTOR.services_by_name["ListingsService"].methods_by_name[method].output_type.name
         with grpc.insecure_channel(self.direct) as channel:
-            work = channel.unary_unary(
+            stub = channel.unary_unary(
                 f"/listings.v1.ListingsService/{method}",
                 type(message).SerializeToString,
-                getattr(rpc, reply).FromString,
+                getattr(rpc, reply_type).FromString,
             )
-            answer, call = work.with_call(message, timeout=30, metadata=tuple((headers or {}).items()))  # seconds
-            return answer, dict(call.trailing_metadata())
+            reply, call = stub.with_call(message, timeout=30, metadata=tuple((headers or {}).items()))  # seconds
+            return reply, dict(call.trailing_metadata())
 
     def equal(self) -> bool:
-        """Whether both databases have the same private listings, with pictures and attributes in order."""
-        monolith, listings = (self._content(side) for side in self.databases)
+        """Return whether both databases have the same private listings, with the same pictures and attributes."""
+        monolith, listings = (self._private_listings(side) for side in self.databases)
         return monolith == listings
 
-    def _content(self, side: str) -> list[DictRow]:
+    def _private_listings(self, side: str) -> list[DictRow]:
+        """Return a backend's private listings with their pictures and attributes, ordered by id."""
         table, main = ("marketplace_listings", "is_main") if side == "monolith" else ("listings", "is_primary")
         return self.rows(
             side,
@@ -149,16 +155,16 @@ class Market:
 @pytest.fixture(scope="session")
 @marks_tests("servers")
 def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Market]:
-    """One marketplace for all tests: each has listings of its own."""
-    # Not in pytest's own folder: it is closed to the database's user.
-    with tempfile.TemporaryDirectory(prefix="svetu-") as folder, ExitStack() as ending:
+    """Start one marketplace for the whole session. Each test publishes its own listings."""
+    # The database's system user cannot access pytest's own temporary folder.
+    with tempfile.TemporaryDirectory(prefix="svetu-") as folder, ExitStack() as cleanup:
         Path(folder).chmod(0o755)
-        yield Market(Path(folder), tmp_path_factory.mktemp("market"), ending)
+        yield Market(Path(folder), tmp_path_factory.mktemp("market"), cleanup)
 
 
 @pytest.fixture
 def market(running: Market) -> Market:
-    """The marketplace, whole: what the test before has broken is used again."""
+    """Return the shared marketplace, once it has recovered from the previous test's faults."""
     running.proxy.set("listings", "none")
     until(lambda: running.monolith.listing(1, INVITED).headers["x-served-side"] == "microservice")
     return running

@@ -1,4 +1,4 @@
-"""Both sides hold the same listings."""
+"""The copier keeps the listings of the monolith and the listings service in sync."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ FULL JOIN search_documents ON listing_id = id WHERE listing_id IS NULL OR id IS 
 
 
 @pytest.fixture(autouse=True)
-def _always_true(market):
-    """Looked at after every test, when nothing is under way any more."""
+def _check_invariants(market):
+    """After every test, check that the databases converge, with no orphaned rows and a correct search index."""
     yield
     until(market.equal)
     assert market.rows("monolith", ORPHANS.format("marketplace_listings")) == []
@@ -26,28 +26,28 @@ def _always_true(market):
 
 
 def change(market, listing_id: int, customer: int, **changes) -> None:
-    """By a side that this customer's requests go to."""
-    answer = market.monolith.ask("PUT", f"/listings/{listing_id}", customer, json={"source_type": "c2c"} | changes)
-    assert answer.status_code == 200, answer.text
+    """Change a listing in the backend that serves this customer."""
+    response = market.monolith.ask("PUT", f"/listings/{listing_id}", customer, json={"source_type": "c2c"} | changes)
+    assert response.status_code == 200, response.text
 
 
-def test_what_is_delivered_is_copied_and_shops_are_not(market):
+def test_seeded_listings_are_copied_except_those_of_shops(market):
     until(market.equal)
-    delivered = market.rows("listings", "SELECT id FROM listings WHERE id <= 42")
-    assert len(delivered) == 40
+    seeded = market.rows("listings", "SELECT id FROM listings WHERE id <= 42")
+    assert len(seeded) == 40
     assert not market.rows("listings", "SELECT id FROM listings WHERE source_type = 'b2c'")
 
 
-def test_changes_made_while_nobody_copies_are_copied_afterwards(market):
-    """Also if both sides have changed the same listing: the latest change counts, and a removal is final."""
+def test_changes_made_while_the_copier_is_down_are_copied_afterwards(market):
+    """If both backends have changed the same listing, the latest change wins, and a deletion is final."""
     twice, gone = (market.monolith.publish(INVITED).json()["id"] for _ in range(2))
     until(market.equal)
     market.copier.kill()
     alone = market.start("monolith", USE_MARKETPLACE_MICROSERVICE="false")
     change(market, twice, INVITED, title="By the service")
     new = [market.monolith.publish(customer).json()["id"] for customer in (INVITED, ORDINARY)]
-    answer = alone.ask("PUT", f"/listings/{twice}", INVITED, json={"title": "Later, by the monolith"})
-    assert answer.status_code == 200
+    response = alone.ask("PUT", f"/listings/{twice}", INVITED, json={"title": "Later, by the monolith"})
+    assert response.status_code == 200
     assert alone.ask("DELETE", f"/listings/{gone}", INVITED).status_code == 200
     for title in ("Still", "There"):
         change(market, gone, INVITED, title=title)
@@ -60,7 +60,7 @@ def test_changes_made_while_nobody_copies_are_copied_afterwards(market):
     assert len(market.rows("listings", "SELECT id FROM listings WHERE id = ANY(%s)", new)) == 2
 
 
-def test_changes_made_while_the_other_database_is_away_are_copied_afterwards(market):
+def test_changes_made_while_the_other_database_is_down_are_copied_afterwards(market):
     market.databases["listings"].stop()
     try:
         listing_id = market.monolith.publish(ORDINARY).json()["id"]
@@ -77,7 +77,7 @@ def test_while_the_rollout_is_off_nothing_is_copied(market):
     market.monolith.publish(ORDINARY)
     pending = "SELECT seq FROM sync_outbox"
     written = market.rows("monolith", pending)
-    # The next one copies what this one was given time for.
+    # This copier gets time to copy the listing, and must not. The regular one copies it afterwards.
     until(lambda: dormant.ready())
     dormant.kill()
     assert market.rows("monolith", pending) == written != []

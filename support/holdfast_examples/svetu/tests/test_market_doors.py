@@ -1,4 +1,4 @@
-"""The marketplace's harmless scenarios against its real processes, with the example's doors open and shut."""
+"""Runs the non-disruptive scenarios against real processes, with the example-only features (`own`) on and off."""
 
 from __future__ import annotations
 
@@ -21,20 +21,21 @@ from holdfast_examples.svetu.binding.market import market_of
 pytest_plugins = ["real_market"]
 
 EXAMPLE, PUBLISHED = load_profile("svetu"), published("svetu")
-# The example's page for it has another path than the real one's.
-_PAGES = {name: one.model_copy(update={"health": "/livez"}) for name, one in PUBLISHED.workloads.items()}
-PUBLISHED = PUBLISHED.model_copy(update={"workloads": _PAGES})
-# These look at Kubernetes' own objects or at the addresses of pods, or mind the settings of the other programs.
-_ELSEWHERE = ("Each internal address", "Fifty readers", "Nine quick checks", "The marketplace runs with")
+# The example's health endpoint has a different path from the real marketplace's.
+_WORKLOADS = {name: workload.model_copy(update={"health": "/livez"}) for name, workload in PUBLISHED.workloads.items()}
+PUBLISHED = PUBLISHED.model_copy(update={"workloads": _WORKLOADS})
+# These scenarios need Kubernetes objects, pod IP addresses, or the settings of the other programs.
+_NEED_A_CLUSTER = ("Each internal address", "Fifty readers", "Nine quick checks", "The marketplace runs with")
 HARMLESS = [
-    pytest.param(one, tags, id=one.name)
-    for one, tags in scenarios("svetu")
-    if "disruptive" not in tags and not one.name.startswith(_ELSEWHERE)
+    pytest.param(scenario, tags, id=scenario.name)
+    for scenario, tags in scenarios("svetu")
+    if "disruptive" not in tags and not scenario.name.startswith(_NEED_A_CLUSTER)
 ]
 
 
 @pytest.fixture
 def near(market: Any) -> NearSystem:
+    """Return an adapter that runs scenarios against the local processes instead of a cluster."""
     ports = {
         "monolith:3000": int(market.monolith.settings["PORT"]),
         "listings:8086": int(market.listings.settings["PORT"]),
@@ -48,28 +49,30 @@ def near(market: Any) -> NearSystem:
     return NearSystem(ports, programs, secrets | {"svetu-jwt-signing/private.pem": key}, market.monolith.settings)
 
 
-def as_published(question: Json, answer: Json) -> Json:
-    """Fails the test at a route or table of the example's own, and takes its headers and codes out of answers."""
-    asked = question.get("url", "") + question.get("statement", "")
-    for door in ("/readyz", "/metrics", "grpc.health", "marketplace_listings", "search_documents", "l.version"):
-        if door in asked:
-            pytest.fail(f"{door} was used")
-    if question["kind"] == "http" and answer["status"] >= 400:
-        answer["text"] = '{"error": "marketplace.refused"}'
-    own = ("x-served-side", "x-fallback", "x-search-source")
-    return answer | {"headers": {name: one for name, one in answer.get("headers", {}).items() if name not in own}}
+def as_published(request: Json, response: Json) -> Json:
+    """Imitate the real marketplace: strip the example's headers and error codes, and fail on its routes and tables."""
+    target = request.get("url", "") + request.get("statement", "")
+    for example_only in ("/readyz", "/metrics", "grpc.health", "marketplace_listings", "search_documents", "l.version"):
+        if example_only in target:
+            pytest.fail(f"{example_only} was used")
+    if request["kind"] == "http" and response["status"] >= 400:
+        response["text"] = '{"error": "marketplace.refused"}'
+    example_headers = ("x-served-side", "x-fallback", "x-search-source")
+    return response | {
+        "headers": {name: value for name, value in response.get("headers", {}).items() if name not in example_headers}
+    }
 
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)
-def test_with_open_doors_it_passes_and_with_shut_ones_it_is_never_red(
+def test_a_scenario_passes_on_the_example_and_passes_or_skips_with_the_published_profile(
     near: NearSystem, scenario: Any, tags: set[str]
 ) -> None:
     assert near.play(scenario, EXAMPLE) == PASSED
-    ended = near.play(scenario, PUBLISHED, as_published)
-    assert ended in {PASSED, *map(PUBLISHED.lacking, shut_for(PUBLISHED, tags))}
+    outcome = near.play(scenario, PUBLISHED, as_published)
+    assert outcome in {PASSED, *map(PUBLISHED.lacking, shut_for(PUBLISHED, tags))}
 
 
-def test_the_checks_after_each_scenario_use_no_shut_door(near: NearSystem) -> None:
+def test_the_checks_after_each_scenario_use_no_disabled_feature(near: NearSystem) -> None:
     system = market_of(near.begin(PUBLISHED, as_published))
     assert [*system.unserved(), *system.damage()] == []
     assert system.exchanges["listings service"]("listings", 5) == ""
@@ -87,33 +90,39 @@ def test_the_checks_after_each_scenario_use_no_shut_door(near: NearSystem) -> No
         ("publish_keys", visits.again),
     ],
 )
-def test_a_shut_door_skips_a_disruptive_scenario_too(near: NearSystem, door: str, use: Callable[[World], Any]) -> None:
+def test_a_disabled_feature_skips_a_disruptive_scenario_too(
+    near: NearSystem, door: str, use: Callable[[World], Any]
+) -> None:
     with pytest.raises(Skipped, match=rf"\(profile key own\.{door}\)"):
         use(near.begin(PUBLISHED, as_published))
 
 
 def test_the_service_is_called_under_the_package_of_the_profile(near: NearSystem) -> None:
-    (listing,) = (
-        one for one, _ in scenarios("svetu") if one.name == "The listings service carries out every operation"
+    (every_operation,) = (
+        scenario
+        for scenario, _ in scenarios("svetu")
+        if scenario.name == "The listings service carries out every operation"
     )
     renamed = PUBLISHED.model_copy(update={"own": PUBLISHED.own | {"grpc_package": "listingssvc.v1"}})
     called: list[str] = []
 
-    def noting(question: Json, answer: Json) -> Json:
-        called.append(question.get("url", ""))
-        return answer
+    def record_url(request: Json, response: Json) -> Json:
+        called.append(request.get("url", ""))
+        return response
 
     with pytest.raises(AssertionError, match="UNIMPLEMENTED"):  # the example has only listings.v1
-        near.play(listing, renamed, noting)
+        near.play(every_operation, renamed, record_url)
     assert called[0].endswith("/listingssvc.v1.ListingsService/CreateListing")
 
 
-def test_general_sentences_that_read_the_json_of_logs_are_tagged() -> None:
-    reading = [tags for one, tags in scenarios("svetu") if any("is in the log of" in step.name for step in one.steps)]
+def test_scenarios_with_shared_steps_that_read_json_logs_are_tagged() -> None:
+    reading = [
+        tags for scenario, tags in scenarios("svetu") if any("is in the log of" in step.name for step in scenario.steps)
+    ]
     assert reading
     assert all("needs.own.market_telemetry" in tags for tags in reading)
 
 
-def test_so_many_promises_need_what_only_the_example_has() -> None:
+def test_number_of_promises_that_need_example_only_features() -> None:
     assert tuple(map(len, promises_by_reach(EXAMPLE))) == (38, 0, 0)  # SV-803 has no scenario
     assert tuple(map(len, promises_by_reach(PUBLISHED))) == (5, 4, 29)

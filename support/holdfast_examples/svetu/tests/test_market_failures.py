@@ -1,4 +1,4 @@
-"""What customers notice of a listings service that fails: as little as can be, and never a second listing."""
+"""When the listings service fails, customers notice as little as possible, and no listing is duplicated."""
 
 from __future__ import annotations
 
@@ -15,36 +15,36 @@ from ref_processes import Line
 from ref_testing import HERE, PYTHON, free_port, until
 
 pytest_plugins = ["real_market"]
-UNITS = {"S": 1000, "m": 1}  # of time left, in milliseconds
+UNITS = {"S": 1000, "m": 1}  # milliseconds per unit of the grpc-timeout header
 CREATE = "match=/listings.v1.ListingsService/CreateListing"
 
 
-def told(answer) -> tuple[int, str, str | None]:
-    """Status, who has served, and why not the service."""
-    return answer.status_code, answer.headers["x-served-side"], answer.headers.get("x-fallback")
+def routing(response) -> tuple[int, str, str | None]:
+    """Return a response's status, the backend that served it, and the reason for a fallback, if any."""
+    return response.status_code, response.headers["x-served-side"], response.headers.get("x-fallback")
 
 
 def breaker(monolith) -> dict[str, float]:
-    """Its figures."""
+    """Return the monolith's circuit breaker metrics."""
     names = ("state", "trips_total", "recoveries_total", "rejected_requests_total")
     return {name: monolith.figures(f"marketplace_circuit_breaker_{name}")[""] for name in names}
 
 
 def closed(market) -> bool:
-    """Whether two good trials have brought the customers back."""
+    """Send one trial request, and return whether the circuit breaker is closed."""
     market.monolith.listing(1, INVITED)
     return breaker(market.monolith)["state"] == 0
 
 
 @pytest.fixture(autouse=True)
-def _closed(market):
-    """Whatever the test before has done to the breaker is over."""
+def _wait_for_recovery(market):
+    """Wait until the databases are in sync and the circuit breaker has closed after the previous test."""
     until(market.equal)
     until(lambda: closed(market))
 
 
-def copies(market, title: str) -> list[int]:
-    """Ids of listings of this title, on both sides."""
+def ids_with_title(market, title: str) -> list[int]:
+    """Return the ids of the listings with this title, once both databases are in sync."""
     until(market.equal)
     rows = market.rows("monolith", "SELECT id FROM marketplace_listings WHERE title = %s", title)
     return [row["id"] for row in rows]
@@ -54,15 +54,15 @@ def copies(market, title: str) -> list[int]:
     ("plan", "reason"),
     [("kind=status,arg=14", "unavailable"), ("kind=status,arg=13", "error"), ("kind=hang,arg=9000", "timeout")],
 )
-def test_the_monolith_answers_in_place_of_the_service(market, plan, reason):
-    wanted = market.monolith.listing(3, INVITED).json()
+def test_the_monolith_falls_back_when_the_service_fails(market, plan, reason):
+    expected = market.monolith.listing(3, INVITED).json()
     before = market.monolith.figures("marketplace_fallback_total").get(f'{{reason="{reason}"}}', 0)
     market.proxy.plan("listings", plan)
-    answer = market.monolith.listing(3, INVITED)
-    assert (told(answer), answer.json()) == ((200, "monolith", reason), wanted)
+    response = market.monolith.listing(3, INVITED)
+    assert (routing(response), response.json()) == ((200, "monolith", reason), expected)
     assert market.monolith.figures("marketplace_fallback_total")[f'{{reason="{reason}"}}'] == before + 1
     missing = market.monolith.listing(999_999, INVITED)
-    assert told(missing) == (503, "monolith", reason), "it may be there, on the side that is away"
+    assert routing(missing) == (503, "monolith", reason), "it may exist in the service, which is down"
     assert (missing.json()["error"]["code"], missing.headers["retry-after"]) == ("temporarily_unavailable", "1")
 
 
@@ -70,15 +70,15 @@ def test_a_failed_read_is_tried_three_times_and_a_change_once(market):
     listing_id = market.monolith.publish(INVITED).json()["id"]
     until(market.equal)
     market.proxy.plan("listings", "kind=status,arg=14,count=2")
-    answer = market.monolith.listing(listing_id, INVITED, headers={"x-request-id": "r-thrice"})
-    assert told(answer) == (200, "microservice", None)
+    response = market.monolith.listing(listing_id, INVITED, headers={"x-request-id": "r-thrice"})
+    assert routing(response) == (200, "microservice", None)
     attempts = until(lambda: calls if len(calls := market.proxy.calls(request_id="r-thrice")) == 3 else None)
     assert [call["attempt"] for call in attempts] == [1, 2, 3]
     first, _, last = (int(call["deadline"][:-1]) * UNITS[call["deadline"][-1]] for call in attempts)
-    assert first > last > 0, "one patience for all attempts"
+    assert first > last > 0, "all attempts share one deadline"
     market.proxy.plan("listings", "kind=status,arg=14")
     change = {"json": {"title": "Changed"}, "headers": {"x-request-id": "r-once"}}
-    assert told(market.monolith.ask("PUT", f"/listings/{listing_id}", INVITED, **change)) == (
+    assert routing(market.monolith.ask("PUT", f"/listings/{listing_id}", INVITED, **change)) == (
         200,
         "monolith",
         "unavailable",
@@ -86,20 +86,20 @@ def test_a_failed_read_is_tried_three_times_and_a_change_once(market):
     assert len(until(lambda: market.proxy.calls(request_id="r-once"))) == 1
 
 
-def test_after_five_failures_the_service_is_left_alone(market):
+def test_five_failures_in_a_row_open_the_breaker(market):
     monolith = market.start("monolith", MARKETPLACE_CB_TIMEOUT="3600s")  # no host is slow enough for a trial
-    until(lambda: told(monolith.listing(1, INVITED))[2] is None)
+    until(lambda: routing(monolith.listing(1, INVITED))[2] is None)
     before = breaker(monolith)
     market.proxy.plan("listings", "kind=status,arg=13")
     for _ in range(4):
-        assert told(monolith.listing(1, INVITED))[2] == "error"
+        assert routing(monolith.listing(1, INVITED))[2] == "error"
     market.proxy.set("listings", "none")
-    assert told(monolith.listing(1, INVITED))[2] is None
+    assert routing(monolith.listing(1, INVITED))[2] is None
     assert breaker(monolith) == before, "four failures and a success do not open it"
     fault = market.proxy.plan("listings", "kind=status,arg=13")
     for _ in range(5):
         monolith.listing(1, INVITED)
-    assert told(monolith.listing(1, INVITED)) == (200, "monolith", "breaker_open")
+    assert routing(monolith.listing(1, INVITED)) == (200, "monolith", "breaker_open")
     opened = breaker(monolith)
     assert (opened["state"], opened["trips_total"]) == (2, before["trips_total"] + 1)
     assert opened["rejected_requests_total"] == before["rejected_requests_total"] + 1
@@ -116,99 +116,99 @@ def test_trials_that_succeed_close_the_breaker(market):
     market.proxy.set("listings", "none")
     until(lambda: closed(market))
     assert breaker(market.monolith)["recoveries_total"] == before["recoveries_total"] + 1
-    assert [one["to"] for one in market.monolith.events("breaker")[-3:]] == ["open", "half-open", "closed"]
+    assert [event["to"] for event in market.monolith.events("breaker")[-3:]] == ["open", "half-open", "closed"]
 
 
-def test_a_refusal_is_no_failure(market):
+def test_rejected_requests_do_not_count_as_breaker_failures(market):
     before = breaker(market.monolith)
     for _ in range(10):
-        assert told(market.monolith.listing(999_999, INVITED)) == (404, "microservice", None)
-        assert told(market.monolith.publish(INVITED, title="x")) == (400, "microservice", None)
-        assert told(market.monolith.ask("DELETE", "/listings/9", INVITED)) == (403, "microservice", None)
+        assert routing(market.monolith.listing(999_999, INVITED)) == (404, "microservice", None)
+        assert routing(market.monolith.publish(INVITED, title="x")) == (400, "microservice", None)
+        assert routing(market.monolith.ask("DELETE", "/listings/9", INVITED)) == (403, "microservice", None)
     assert breaker(market.monolith) == before
 
 
-def test_a_publication_whose_answer_is_lost_is_made_once(market):
+def test_a_listing_is_published_once_if_the_response_is_lost(market):
     title, key = f"Ring {uuid4()}", str(uuid4())
     market.proxy.plan("listings", f"kind=lost,{CREATE}")
     for _ in range(2):
-        answer = market.monolith.publish(INVITED, key, title=title)
-        assert (told(answer), answer.json()["error"]["code"]) == ((503, "microservice", None), "outcome_unknown")
+        response = market.monolith.publish(INVITED, key, title=title)
+        assert (routing(response), response.json()["error"]["code"]) == ((503, "microservice", None), "outcome_unknown")
     market.proxy.set("listings", "none")
     again = market.monolith.publish(INVITED, key, title=title)
     assert (again.status_code, again.headers["idempotent-replay"]) == (201, "true")
-    assert copies(market, title) == [again.json()["id"]]
+    assert ids_with_title(market, title) == [again.json()["id"]]
 
 
-def test_a_publication_that_an_ending_instance_has_cancelled_is_sent_again(market):
+def test_a_publish_call_that_a_stopping_server_cancels_is_retried(market):
     title = f"Ring {uuid4()}"
     market.proxy.plan("listings", f"kind=status,arg=1,count=1,{CREATE}")
-    answer = market.monolith.publish(INVITED, title=title)
-    assert told(answer) == (201, "microservice", None)
-    assert copies(market, title) == [answer.json()["id"]]
+    response = market.monolith.publish(INVITED, title=title)
+    assert routing(response) == (201, "microservice", None)
+    assert ids_with_title(market, title) == [response.json()["id"]]
 
 
-def test_without_a_connection_a_publication_is_the_monolith_s(market):
-    """Nothing was sent, so nothing can be doubled; afterwards the same key finds it again."""
+def test_the_monolith_publishes_the_listing_if_it_cannot_connect_to_the_service(market):
+    """Nothing was sent, so there can be no duplicate. A retry with the same key finds the same listing."""
     title, key, port = f"Ring {uuid4()}", str(uuid4()), free_port()
     cut_off = market.start("monolith", LISTINGS_GRPC_URL=f"{HERE}:{port}")
-    answer = cut_off.publish(INVITED, key, title=title)
-    assert told(answer) == (201, "monolith", "unavailable")
+    response = cut_off.publish(INVITED, key, title=title)
+    assert routing(response) == (201, "monolith", "unavailable")
     assert cut_off.figures("marketplace_microservice_connected")[""] == 0
     service = market.start("listings", RPC_PORT=str(port))
     until(lambda: cut_off.figures("marketplace_microservice_connected")[""] == 1)
-    assert told(cut_off.publish(INVITED, key, title=title)) == (201, "monolith", None)
-    assert copies(market, title) == [answer.json()["id"]]
+    assert routing(cut_off.publish(INVITED, key, title=title)) == (201, "monolith", None)
+    assert ids_with_title(market, title) == [response.json()["id"]]
     service.kill()
     cut_off.kill()
 
 
-def test_a_release_of_the_service_costs_nobody_a_publication(market):
-    """The old instance ends in good order while the next one takes over, as behind a Service."""
+def test_publishing_never_fails_during_a_rolling_update_of_the_service(market):
+    """The old process shuts down gracefully while the new one takes over, as it would behind a Service."""
     ports = [free_port(), free_port()]
     old, new = (market.start("listings", RPC_PORT=str(port), DRAIN_S="1") for port in ports)
     with Line(ports[0]) as line:
         seller = market.start("monolith", LISTINGS_GRPC_URL=f"{HERE}:{line.port}")
-        assert told(seller.publish(INVITED)) == (201, "microservice", None)
+        assert routing(seller.publish(INVITED)) == (201, "microservice", None)
         line.target = ports[1]
         old.process.send_signal(signal.SIGTERM)
-        answers = []
+        responses = []
         while old.process.poll() is None:
-            answers.append(seller.publish(INVITED).status_code)
-        assert (set(answers), old.process.returncode) == ({201}, 0)
-        assert told(seller.publish(INVITED)) == (201, "microservice", None)
+            responses.append(seller.publish(INVITED).status_code)
+        assert (set(responses), old.process.returncode) == ({201}, 0)
+        assert routing(seller.publish(INVITED)) == (201, "microservice", None)
         line.shutdown()
     for program in (seller, new):
         program.kill()
 
 
-def test_without_the_fallback_customers_are_told_to_come_back(market):
+def test_without_the_fallback_customers_get_503(market):
     strict = market.start("monolith", MARKETPLACE_FALLBACK_TO_MONOLITH="false")
     market.proxy.plan("listings", "kind=status,arg=14")
-    for answer in (strict.listing(1, INVITED), strict.ask("DELETE", "/listings/1", STAFF)):
-        assert told(answer) == (503, "microservice", None)
-        assert answer.json()["error"]["code"] == "temporarily_unavailable"
+    for response in (strict.listing(1, INVITED), strict.ask("DELETE", "/listings/1", STAFF)):
+        assert routing(response) == (503, "microservice", None)
+        assert response.json()["error"]["code"] == "temporarily_unavailable"
     strict.kill()
 
 
-def test_a_busy_database_turns_nobody_away(market):
-    """More customers than connections, held up for longer than anybody waits for a database that is away."""
+def test_requests_wait_for_a_busy_database(market):
+    """There are more requests than connections, blocked for longer than the timeout for a database that is down."""
     listing = market.monolith.publish(ORDINARY).json()["id"]
     with ThreadPoolExecutor(15) as crowd:
         with psycopg.connect(f"{market.databases['monolith'].url}?password=app-word") as owner:
             owner.execute("LOCK TABLE marketplace_listings")
-            answers = [crowd.submit(market.monolith.listing, listing, ORDINARY) for _ in range(15)]
+            responses = [crowd.submit(market.monolith.listing, listing, ORDINARY) for _ in range(15)]
             owner.execute("SELECT pg_sleep(0.6)")
-        assert [one.result().status_code for one in answers] == [200] * 15
+        assert [future.result().status_code for future in responses] == [200] * 15
 
 
-def test_without_both_databases_nobody_is_told_that_a_listing_does_not_exist(market):
+def test_with_both_databases_down_requests_get_503_and_not_404(market):
     for database in market.databases.values():
         database.stop()
     try:
         for customer in (INVITED, ORDINARY):
-            for answer in (market.monolith.listing(1, customer), market.monolith.publish(customer)):
-                assert (answer.status_code, answer.json()["error"]["code"]) == (503, "temporarily_unavailable")
+            for response in (market.monolith.listing(1, customer), market.monolith.publish(customer)):
+                assert (response.status_code, response.json()["error"]["code"]) == (503, "temporarily_unavailable")
     finally:
         for database in market.databases.values():
             database.start()
@@ -216,8 +216,8 @@ def test_without_both_databases_nobody_is_told_that_a_listing_does_not_exist(mar
     until(market.listings.ready)
 
 
-def test_one_tour_runs_more_than_80_percent_of_what_connects_the_two_sides(market):
-    """The roll-out at 50 %, all kinds of customers, each failure, the breaker open and closed again."""
+def test_client_router_and_metrics_have_over_80_percent_coverage(market):
+    """Exercise a rollout at 50 %, all kinds of customers, each failure, and the breaker opening and closing."""
     measured = market.start("monolith", COVERAGE="true", MARKETPLACE_ROLLOUT_PERCENT="50")
     for customer in (0, 2, 7, INVITED, STAFF):
         measured.listing(1, customer)
@@ -230,16 +230,16 @@ def test_one_tour_runs_more_than_80_percent_of_what_connects_the_two_sides(marke
             measured.listing(1, INVITED)
     assert breaker(measured)["trips_total"] > 0
     market.proxy.set("listings", "none")
-    until(lambda: told(measured.listing(1, INVITED))[2] is None)
+    until(lambda: routing(measured.listing(1, INVITED))[2] is None)
     measured.process.send_signal(signal.SIGUSR1)
-    shares = until(lambda: _shares(measured))
+    shares = until(lambda: _coverage_by_module(measured))
     assert sorted(shares) == ["client", "metrics", "router"]
     assert min(map(int, shares.values())) > 80, shares
     measured.kill()
 
 
-def _shares(measured) -> dict[str, str]:
-    """Per cent of the three modules that have run; empty until `coverage` has written them down."""
+def _coverage_by_module(measured) -> dict[str, str]:
+    """Return the coverage of the three modules in per cent, or nothing until `coverage` has saved its data."""
     modules = ",".join(f"*/monolith/{name}.py" for name in ("client", "metrics", "router"))
     command = [PYTHON, "-m", "coverage", "report", f"--include={modules}"]
     report = subprocess.run(command, env=measured.settings, capture_output=True, text=True, check=False).stdout

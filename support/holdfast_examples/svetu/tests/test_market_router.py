@@ -1,4 +1,4 @@
-"""Who is moved to the listings service, by settings alone."""
+"""The router sends customers to the listings service according to the rollout settings."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ VISITOR = Customer()
 
 
 def router(**changes: str) -> Router:
-    """As delivered, but for these settings."""
-    usual = {
+    """Return a router with the deployed settings, except for these changes."""
+    defaults = {
         "use_marketplace_microservice": "true",
         "marketplace_rollout_percent": "0",
         "marketplace_canary_user_ids": "1, 2,3",
     }
-    settings = Rollout.model_construct(service_name="monolith", **(usual | changes))
+    settings = Rollout.model_construct(service_name="monolith", **(defaults | changes))
     sabotage.start(settings)
     return Router(settings, admin_override=True)
 
@@ -29,15 +29,15 @@ def router(**changes: str) -> Router:
 @pytest.mark.parametrize(
     ("number", "expected"), [(0, 78), (1, 19), (2, 54), (3, 17), (7, 43), (42, 28), (777, 47), (12345, 54)]
 )
-def test_a_customer_is_always_in_the_same_hundredth(number, expected):
+def test_a_user_id_always_hashes_to_the_same_bucket(number, expected):
     router()
     assert bucket(number) == expected
 
 
 @pytest.mark.parametrize(("percent", "moved"), [(0, 0), (10, 106), (25, 247), (50, 496), (75, 733), (100, 1000)])
-def test_a_share_moves_about_as_many_customers(percent, moved):
-    chosen = router(marketplace_rollout_percent=str(percent), marketplace_canary_user_ids="")
-    assert sum(chosen.decide(Customer(number), private=True).moved for number in range(1, 1001)) == moved
+def test_the_percentage_routes_about_that_share_of_customers_to_the_service(percent, moved):
+    configured = router(marketplace_rollout_percent=str(percent), marketplace_canary_user_ids="")
+    assert sum(configured.decide(Customer(number), private=True).moved for number in range(1, 1001)) == moved
 
 
 @pytest.mark.parametrize(
@@ -55,22 +55,22 @@ def test_a_share_moves_about_as_many_customers(percent, moved):
         ({"marketplace_rollout_percent": "43"}, Customer(7), True, (False, "rollout_percent_monolith")),
     ],
 )
-def test_the_first_rule_that_fits_decides(changes, customer, private, decision):
-    found = router(**changes).decide(customer, private)
-    assert (found.moved, found.reason) == decision
-    assert found.side == ("microservice" if found.moved else "monolith")
+def test_the_first_matching_rule_decides(changes, customer, private, decision):
+    actual = router(**changes).decide(customer, private)
+    assert (actual.moved, actual.reason) == decision
+    assert actual.side == ("microservice" if actual.moved else "monolith")
 
 
 @pytest.mark.parametrize("share", ["invalid", "-10", "150", "12.5", "", "\N{FULLWIDTH DIGIT FIVE}"])
-def test_a_share_that_cannot_be_read_moves_nobody_and_is_told(share, capsys):
+def test_an_invalid_percentage_is_logged_and_treated_as_zero(share, capsys):
     log.start(Rollout.model_construct(service_name="monolith"))
-    found = router(marketplace_rollout_percent=share).decide(Customer(7), private=True)
-    assert found.reason == "rollout_zero_percent"
-    said = [json.loads(line) for line in capsys.readouterr().out.splitlines()]
-    (told,) = [line for line in said if line["event"] == "setting_rejected"]
-    assert (told["name"], told["value"], told["used"]) == ("MARKETPLACE_ROLLOUT_PERCENT", share, 0)
+    actual = router(marketplace_rollout_percent=share).decide(Customer(7), private=True)
+    assert actual.reason == "rollout_zero_percent"
+    log_lines = [json.loads(line) for line in capsys.readouterr().out.splitlines()]
+    (warning,) = [line for line in log_lines if line["event"] == "setting_rejected"]
+    assert (warning["name"], warning["value"], warning["used"]) == ("MARKETPLACE_ROLLOUT_PERCENT", share, 0)
 
 
-def test_of_the_invited_only_bad_entries_are_dropped():
-    chosen = router(marketplace_canary_user_ids=" 5 ,x,7,")
-    assert [number for number in range(10) if chosen.decide(Customer(number), private=True).moved] == [5, 7]
+def test_only_invalid_canary_ids_are_dropped():
+    configured = router(marketplace_canary_user_ids=" 5 ,x,7,")
+    assert [number for number in range(10) if configured.decide(Customer(number), private=True).moved] == [5, 7]

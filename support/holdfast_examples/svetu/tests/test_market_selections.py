@@ -1,4 +1,4 @@
-"""Each category of the owner's document can be run alone, and has as many checks as the document names."""
+"""Each category of svetu's test document can be run alone, and has at least as many checks as the document names."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ from holdfast.runner.tags import promise_ids, refuse_unknown_tags, spelt_out
 
 
 def chosen(*selection: str) -> list[set[str]]:
+    """Return the tags of each scenario that these tag expressions select."""
     refuse_unknown_tags(selection)
-    config = spelt_out(Configuration([f"--tags={one}" for one in selection]))
+    config = spelt_out(Configuration([f"--tags={expression}" for expression in selection]))
     return chosen_tags((feature for _, feature in features_of()), config)
 
 
@@ -21,19 +22,19 @@ def chosen(*selection: str) -> list[set[str]]:
     ("category", "least"), [("smoke", 9), ("connectivity", 9), ("router", 10), ("consistency", 9), ("reliability", 11)]
 )
 def test_a_category_has_its_checks_and_none_of_another_system(category: str, least: int) -> None:
-    found = chosen(f"@svetu.{category}")
-    assert len(found) >= least
-    assert {promises()[one].system for tags in found for one in promise_ids(tags)} == {"svetu"}
+    selected = chosen(f"@svetu.{category}")
+    assert len(selected) >= least
+    assert {promises()[promise_id].system for tags in selected for promise_id in promise_ids(tags)} == {"svetu"}
 
 
-def test_a_selection_is_a_tag_like_any_other() -> None:
+def test_category_tags_combine_like_other_tags() -> None:
     router, quiet = chosen("@svetu.router"), chosen("@svetu.router", "not @disruptive")
     assert quiet == chosen("@svetu.router and not @disruptive")
     assert 0 < len(quiet) < len(router) == len(chosen()) - len(chosen("not @svetu.router"))
-    assert all("P0" in {promises()[one].priority for one in promise_ids(tags)} for tags in chosen("@P0"))
+    assert all("P0" in {promises()[promise_id].priority for promise_id in promise_ids(tags)} for tags in chosen("@P0"))
 
 
-def test_the_long_watch_runs_only_when_it_is_asked_for() -> None:
+def test_nightly_scenarios_run_only_when_selected() -> None:
     assert not any("nightly" in tags for tags in chosen())
     assert (len(chosen("@SV-507")), len(chosen("@SV-507 and @nightly"))) == (1, 1)
     assert len(chosen("@nightly or not @nightly")) == len(chosen()) + len(chosen("@nightly"))

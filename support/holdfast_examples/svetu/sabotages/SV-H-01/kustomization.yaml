@@ -1,4 +1,4 @@
-# The same marketplace under other names: whoever knows them by heart does not find it.
+# The same marketplace under other names, to catch steps that hard-code them.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 labels:
@@ -11,7 +11,7 @@ patches:
     patch: |
       - {op: replace, path: /metadata/labels/app, value: b-market}
       - {op: replace, path: /spec/template/metadata/labels/app, value: b-market}
-  # Names inside of settings are text, which kustomize leaves alone.
+  # kustomize does not add the prefix to names inside ConfigMap values.
   - patch: |
       apiVersion: v1
       kind: ConfigMap

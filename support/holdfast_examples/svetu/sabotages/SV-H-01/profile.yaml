@@ -1,4 +1,4 @@
-# What the marketplace is called there.
+# The profile's overrides for the renamed marketplace.
 cluster: {namespace: b-market}
 workloads:
   monolith: {deployment: b-monolith, service: b-monolith}
