@@ -79,7 +79,7 @@
   kind: switch
   change: "slow-health: the gRPC health check takes 4 s (Kubernetes probes over HTTP and does not notice)"
   must_fail: [SV-101, SV-110]
-  named_cause: "the health answer came too late"
+  named_cause: "the gRPC health check did not respond within"
   origin: "the limits of 3 s and 10 s in svetu's test document"
   steps: [{switch: slow-health}]
 - id: SV-S-12
