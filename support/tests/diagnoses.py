@@ -5,11 +5,11 @@ from __future__ import annotations
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.diagnosis import AreaDiagnosis
 
-_LINES = 10  # a cause that stands further down is one that a person still searches for
+_LINES = 10  # a reader would have to search for a cause that is further down
 
 
 def tells_how_it_is() -> ComplaintMatcher[AreaDiagnosis]:
-    """Matches a diagnosis that says something, and its causes within the first ten lines."""
+    """Match a diagnosis that has an observation and lists all its causes within the first ten lines."""
 
     def complaints(finding: AreaDiagnosis) -> list[str]:
         if not [line for line in finding.seen if line.strip()]:
@@ -21,5 +21,5 @@ def tells_how_it_is() -> ComplaintMatcher[AreaDiagnosis]:
 
 
 def names_no_cause() -> ComplaintMatcher[AreaDiagnosis]:
-    """Matches when nothing is wrong; otherwise the causes are what the reader sees."""
+    """Match a diagnosis that found no problem. A mismatch lists the causes."""
     return without_complaints("no cause of trouble", lambda finding: finding.causes)

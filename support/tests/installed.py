@@ -14,12 +14,12 @@ from holdfast.base.paths import shipped_dir
 from holdfast.programs.toolchain import uv_command
 
 
-def uv(*words: str | Path) -> None:
-    subprocess.run([*uv_command(), "--quiet", *words], cwd=shipped_dir(), check=True)
+def uv(*arguments: str | Path) -> None:
+    subprocess.run([*uv_command(), "--quiet", *arguments], cwd=shipped_dir(), check=True)
 
 
 def shared(folders: pytest.TempPathFactory) -> Path:
-    """As `install`, once for all tests and workers of a run. They must not change it."""
+    """Return the `bin` folder of an installation that all tests and workers share. They must not change it."""
     base = folders.getbasetemp()
     folder = (base.parent if "PYTEST_XDIST_TESTRUNUID" in os.environ else base) / "installed"
     with alone(folder.with_suffix(".lock")):
@@ -29,7 +29,7 @@ def shared(folders: pytest.TempPathFactory) -> Path:
 
 
 def install(folder: Path) -> Path:
-    """The `bin` of a new venv in this folder. The wheel is left in `dist` beside it; versions are the locked ones."""
+    """Build the wheel into `folder/dist`, install it with locked dependencies in a new venv, and return its `bin`."""
     uv("build", "--out-dir", folder / "dist")
     uv("export", "--frozen", "--no-default-groups", "--no-emit-project", "--no-hashes", "-o", folder / "pins.txt")
     uv("venv", "--python", sys.executable, folder / "venv")

@@ -1,6 +1,6 @@
-"""Which part `.ci/run changed` tests: the one in which most lines have changed. As a program it prints the name.
+"""Prints the part of the project that `.ci/run changed` tests: the one with the most changed lines.
 
-A part is an example system, or `general`: the suite's own machinery, which is tried on the jewelry shop.
+A part is an example system, or `general` for holdfast itself, which is tested against the jewelry shop.
 """
 
 from __future__ import annotations
@@ -17,7 +17,9 @@ SYSTEMS = ("bud-stack", "hello-dd", "persys-cloud", "svetu")  # not the shop: it
 
 
 def part_of(numstat: str) -> str:
-    """Of what `git diff --numstat` prints. Texts for people count for nothing; without any change it is general."""
+    """Return the part with the most changed lines in `git diff --numstat` output, or `general`. Markdown is
+    ignored.
+    """
     lines = Counter({GENERAL: 0})
     for added, removed, path in (line.split("\t") for line in numstat.splitlines()):
         if added.isdigit() and not path.endswith(".md"):
@@ -27,11 +29,11 @@ def part_of(numstat: str) -> str:
 
 
 def changes() -> str:
-    """Since the main branch was left; on that branch, those of the last commit. Empty without a history."""
+    """Return `git diff --numstat` for this branch, or on main for the last commit. Return "" without a git history."""
     for commits in ("origin/main...HEAD", "HEAD~...HEAD"):
-        words = ["git", "diff", "--numstat", "--no-renames", commits]
-        if told := subprocess.run(words, cwd=project_dir(), capture_output=True, text=True, check=False).stdout:
-            return told
+        command = ["git", "diff", "--numstat", "--no-renames", commits]
+        if numstat := subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=False).stdout:
+            return numstat
     return ""
 
 

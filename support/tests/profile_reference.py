@@ -1,6 +1,6 @@
-"""Every key of a profile as tables, made from the model, for profile-reference.md and the READMEs of the examples.
+"""Generates the tables of profile keys in profile-reference.md and the examples' READMEs from the model.
 
-python -m support.tests.profile_reference    writes them anew
+To regenerate them, run `python -m support.tests.profile_reference`.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ MARK = "<!-- Everything below is made by `python -m support.tests.profile_refere
 
 
 def renewed(text: str, system: str = "") -> str:
-    """The page with its tables as the model has them now; for a system, with the table of its key `own`."""
+    """Return the page `text` with regenerated tables. With `system`, generate only the table of its `own` keys."""
     tables = _table("The keys of `own`", own_sections()[system], "##") if system else _tables()
     return text.partition(MARK)[0] + MARK + "\n" + "\n".join(tables)
 
@@ -41,23 +41,27 @@ def _tables() -> Iterator[str]:
 
 
 def _sections() -> dict[str, type[BaseModel]]:
-    """Each section by the key under which it stands, in the order of the profile; a key that is taken, by its path."""
-    found: dict[type[BaseModel], str] = {}
-    waiting: list[type[BaseModel]] = [Profile]
-    while waiting:
-        above = waiting.pop(0)
-        below = {_section_in(field.annotation): name for name, field in above.model_fields.items()}
-        new = {section: name for section, name in below.items() if section and section not in found}
-        found |= {one: f"{found[above]}.{name}" if name in found.values() else name for one, name in new.items()}
-        waiting += new
-    return {name: section for section, name in found.items()}
+    """Return the model of each profile section by key, in profile order. A repeated key gets its parent as
+    a prefix.
+    """
+    keys: dict[type[BaseModel], str] = {}
+    queue: list[type[BaseModel]] = [Profile]
+    while queue:
+        parent = queue.pop(0)
+        children = {_section_in(field.annotation): name for name, field in parent.model_fields.items()}
+        new = {section: name for section, name in children.items() if section and section not in keys}
+        keys |= {model: f"{keys[parent]}.{name}" if name in keys.values() else name for model, name in new.items()}
+        queue += new
+    return {name: section for section, name in keys.items()}
 
 
 def _section_in(annotation: Any) -> type[BaseModel] | None:
-    """The section that a key holds, alone or by names; None for a value, also where a section may stand instead."""
+    """Return the section model of a field that holds a section or a dict of them, or None if it may be a
+    plain value.
+    """
     if isinstance(annotation, type):
         return section_of(annotation)
-    forms = [one for one in get_args(annotation) if one is not NoneType]
+    forms = [argument for argument in get_args(annotation) if argument is not NoneType]
     if get_origin(annotation) is Annotated:
         return _section_in(forms[0])
     if get_origin(annotation) is dict:
@@ -70,15 +74,15 @@ def _table(title: str, section: type[BaseModel], level: str = "###") -> Iterator
         WorkloadSection.model_fields if issubclass(section, WorkloadSection) and section is not WorkloadSection else {}
     )
     more = " It may have every key of `workloads`, too." if shared else ""
-    yield f"{level} {title}\n\n{_plain(section.__doc__)}{more}\n"
+    yield f"{level} {title}\n\n{_escape_markdown(section.__doc__)}{more}\n"
     yield "| key | what stands there | when left out |\n|---|---|---|"
     for name, field in section.model_fields.items():
         if name not in shared or field.description != shared[name].description:
-            yield f"| `{field.title or name}` | {_plain(field.description)} | {_when_left_out(field)} |"
+            yield f"| `{field.title or name}` | {_escape_markdown(field.description)} | {_describe_default(field)} |"
     yield ""
 
 
-def _when_left_out(field: FieldInfo) -> str:
+def _describe_default(field: FieldInfo) -> str:
     if field.is_required():
         return "needed"
     if not field.default or isinstance(field.default, Section):
@@ -86,8 +90,8 @@ def _when_left_out(field: FieldInfo) -> str:
     return f"`{yaml.safe_dump(field.default).splitlines()[0]}`"
 
 
-def _plain(text: str | None) -> str:
-    """A docstring on one line, in which Markdown finds nothing to interpret."""
+def _escape_markdown(text: str | None) -> str:
+    """Return the text on one line, escaped for a Markdown table."""
     return " ".join((text or "").split()).replace("<", "\\<").replace("|", "\\|")
 
 

@@ -54,7 +54,7 @@ class Page:
             self._command(f"{domain}.enable")
 
     def open(self, file: Path, place: str = "", *, width: int = 1280, height: int = 1600) -> None:
-        """Loads a file, at this place of it, and waits until its application has drawn something."""
+        """Load a report at the URL fragment `place`, and wait until it has rendered."""
         size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
         self._command("Emulation.setDeviceMetricsOverride", **size)
         self._command("Page.navigate", url=f"{file.absolute().as_uri()}{place}")
@@ -63,15 +63,15 @@ class Page:
 
     def evaluate(self, script: str) -> Any:
         """The value of a JavaScript expression."""
-        answer = self._command("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
-        return answer.get("result", {}).get("value")
+        response = self._command("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
+        return response.get("result", {}).get("value")
 
     def wait_for(self, script: str) -> None:
         """Waits until a JavaScript expression is true."""
         eventually(lambda _: bool(self.evaluate(script)), is_(True), HUNG_S, f"the page never had: {script}")
 
     def text(self) -> str:
-        """What a reader sees as text; a scenario's description stands in a frame of its own."""
+        """Return the visible text, including iframes such as a scenario's description."""
         return str(self.evaluate(f"{_BODIES}.map(body => body.innerText).join('\\n')"))
 
     def wait_for_image(self, name: str) -> None:
@@ -79,14 +79,14 @@ class Page:
         self.wait_for(f"{_BODIES}.some(body => [...body.querySelectorAll('img')].some({shown}))")
 
     def click(self, text: str) -> None:
-        """Clicks the innermost element whose whole text this is; waits for it."""
+        """Wait for the innermost element with exactly this text, and click it."""
         wanted = json.dumps(text)
-        found = (
+        element = (
             "[...document.querySelectorAll('#app *, #first *, #to-first')]"
             f".filter(e => e.innerText && e.innerText.trim() === {wanted}).pop()"
         )
-        self.wait_for(f"!!({found})")
-        self.evaluate(f"({found}).click()")
+        self.wait_for(f"!!({element})")
+        self.evaluate(f"({element}).click()")
 
     def picture(self) -> bytes:
         """A PNG of what is visible."""
@@ -118,7 +118,7 @@ class Page:
 
 
 def browser() -> str:
-    """The browser's program; Refusal when there is none."""
+    """Return the path of Chromium. Raise Refusal if it is not installed."""
     found = next((path for path in map(shutil.which, _BROWSERS) if path), None)
     if found is None:
         raise Refusal("No Chromium is installed.", "On Debian: apt-get install chromium.", ExitCode.USAGE)
@@ -127,14 +127,14 @@ def browser() -> str:
 
 @contextmanager
 def new_page() -> Iterator[Page]:
-    """A page of a browser of its own, which knows nothing of the user's and ends with the block."""
+    """Start a headless browser with a temporary user profile, and yield its page."""
     with tempfile.TemporaryDirectory(prefix="holdfast-browser-", ignore_cleanup_errors=True) as home:
         command = [browser(), *_FLAGS, f"--user-data-dir={home}", "about:blank"]
         process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
-            told = Path(home) / "DevToolsActivePort"
-            eventually(lambda _: _is_up(told), is_(True), HUNG_S, "the browser never came up")
-            page = Page(_address(int(told.read_text().split()[0])))
+            port_file = Path(home) / "DevToolsActivePort"
+            eventually(lambda _: _has_written_port(port_file), is_(True), HUNG_S, "the browser never came up")
+            page = Page(_debugger_url(int(port_file.read_text().split()[0])))
             try:
                 yield page
             finally:
@@ -144,11 +144,11 @@ def new_page() -> Iterator[Page]:
             process.wait(HUNG_S)
 
 
-def _is_up(told: Path) -> bool:
-    return told.exists() and len(told.read_text().split()) > 1
+def _has_written_port(port_file: Path) -> bool:
+    return port_file.exists() and len(port_file.read_text().split()) > 1
 
 
-def _address(port: int) -> str:
+def _debugger_url(port: int) -> str:
     pages = httpx.get(f"http://127.0.0.1:{port}/json/list", timeout=HUNG_S, trust_env=False).json()
     return next(str(page["webSocketDebuggerUrl"]) for page in pages if page["type"] == "page")
 

@@ -20,29 +20,31 @@ _PHASES = 8
 
 
 def row(name: str, values: Sequence[float], digits: int = 1) -> str:
+    """Format a Markdown table row with the median and range of the values."""
     spread = f" ({min(values):.{digits}f} to {max(values):.{digits}f})" if len(values) > 1 else ""
     return f"| {name} | {median(values):.{digits}f}{spread} |"
 
 
 def profile(runs: Sequence[Timed]) -> Iterator[str]:
-    """The mean seconds of the longest phases, and what was red."""
-    for phase, seconds in sum((one.phases for one in runs), Counter()).most_common(_PHASES):
+    """Yield table rows with the mean duration of the longest phases, then the messages of failed scenarios."""
+    for phase, seconds in sum((run.phases for run in runs), Counter()).most_common(_PHASES):
         yield f"|   of which: {phase} | {seconds / len(runs):.1f} |"
-    yield row("  the cores were busy, %", [100 * one.busy for one in runs], 0)
-    yield from (f"red: {told}" for told in dict.fromkeys(told for one in runs for told in one.red))
+    yield row("  the cores were busy, %", [100 * run.busy for run in runs], 0)
+    yield from (f"red: {message}" for message in dict.fromkeys(message for run in runs for message in run.red))
 
 
-def up(*what: str) -> None:
-    subprocess.run([HOLDFAST, "up", *what], check=True, stdout=subprocess.DEVNULL)
+def up(*arguments: str) -> None:
+    subprocess.run([HOLDFAST, "up", *arguments], check=True, stdout=subprocess.DEVNULL)
 
 
 def warm(name: str) -> None:
-    """Deploys a set-up and the observer. The examples sleep, or each run would scale them down and up again."""
+    """Deploy a fixture and the observer. Scale the examples down, or each run would scale them down and up again."""
     timed(HOLDFAST, "test", "--tags", "@smoke", profile=name)
     delivery.put_to_sleep(systems.named(systems.ALL), commands.own_platform(), Steps())
 
 
 def killed() -> Iterator[str]:
+    """Time the scenario that kills the PostgreSQL primary, compare it with Chaos Toolkit, and yield table rows."""
     warm("patroni")
     platform = commands.own_platform()
     command = f"{kubectl.program(platform)} --kubeconfig {platform.kubeconfig}"
@@ -52,23 +54,24 @@ def killed() -> Iterator[str]:
         with incomplete_for() as seconds:
             runs.append(timed(HOLDFAST, "test", "--name", "leading database is killed", profile="patroni"))
         away += seconds
-    outages = [one.failures[0].outage for one in runs]
-    yield row("the leading database is killed, command to verdict, s", [one.to_verdict for one in runs])
-    yield row("the same to the report, s", [one.seconds for one in runs])
+    outages = [run.failures[0].outage for run in runs]
+    yield row("the leading database is killed, command to verdict, s", [run.to_verdict for run in runs])
+    yield row("the same to the report, s", [run.seconds for run in runs])
     yield from profile(runs)
     yield row("outage plus rejoin, s", away)
-    yield row("beyond that, s", [one.to_verdict - seconds for one, seconds in zip(runs, away, strict=True)])
-    yield row("distance between the bounds, s", [one.most - one.least for one in outages if one.most], 3)
+    yield row("beyond that, s", [run.to_verdict - seconds for run, seconds in zip(runs, away, strict=True)])
+    yield row("distance between the bounds, s", [outage.most - outage.least for outage in outages if outage.most], 3)
     for place, until in enumerate(("a write is accepted", "the replicas stream")):
-        yield row(f"Chaos Toolkit until {until}, s", [one[place] for one in rival])
-        yield row("holdfast over that", [one.to_verdict / other[place] for one, other in zip(runs, rival, strict=True)])
+        yield row(f"Chaos Toolkit until {until}, s", [timings[place] for timings in rival])
+        yield row("holdfast over that", [run.to_verdict / other[place] for run, other in zip(runs, rival, strict=True)])
 
 
 def website() -> Iterator[str]:
+    """Time the scenario that shuts down a website pod, and yield table rows."""
     warm("notes")
-    words = (HOLDFAST, "test", "--name", "turned away when an instance of the website is shut down")
-    runs = [timed(*words, profile="notes") for _ in range(_ROUNDS)]
-    yield row("an instance of the website is shut down, command to report, s", [one.seconds for one in runs])
+    command = (HOLDFAST, "test", "--name", "turned away when an instance of the website is shut down")
+    runs = [timed(*command, profile="notes") for _ in range(_ROUNDS)]
+    yield row("an instance of the website is shut down, command to report, s", [run.seconds for run in runs])
     yield from profile(runs)
 
 
@@ -81,18 +84,19 @@ def postgres() -> Iterator[str]:
 
 def shop_smoke() -> Iterator[str]:
     runs = [timed(HOLDFAST, "test", "--tags", "@smoke", profile="jewelry-shop") for _ in range(1 + _ROUNDS)][1:]
-    yield row("smoke of the shop, command to report, s", [one.seconds for one in runs])
+    yield row("smoke of the shop, command to report, s", [run.seconds for run in runs])
     yield from profile(runs)
 
 
 def smoke() -> Iterator[str]:
     up("--system", "all")
     runs = [timed(BEHAVE, "--tags", "@smoke") for _ in range(1 + _ROUNDS)][1:]
-    yield row("smoke of all five by plain behave, s", [one.seconds for one in runs])
+    yield row("smoke of all five by plain behave, s", [run.seconds for run in runs])
     yield from profile(runs)
 
 
 def whole(name: str) -> Iterator[str]:
+    """Time all scenarios of an example system, and yield table rows."""
     up("--system", name)
     run = timed(HOLDFAST, "test", profile=name)
     yield row(f"{name}, whole: {run.scenarios} scenarios, min", [run.seconds / 60])
@@ -100,7 +104,7 @@ def whole(name: str) -> Iterator[str]:
 
 
 ROWS: dict[str, Callable[[], Iterator[str]]] = {
-    **{one.__name__: one for one in (killed, website, postgres, shop_smoke, smoke)},
+    **{benchmark.__name__: benchmark for benchmark in (killed, website, postgres, shop_smoke, smoke)},
     **{name: lambda name=name: whole(name) for name in SYSTEMS},
 }
 

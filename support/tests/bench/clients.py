@@ -88,20 +88,24 @@ def servers(folder, site, redis, sentinel):
 def plans(site, redis, sentinel):
     url, session = f"http://127.0.0.1:{site}", {"values": {}, "cookies": {}, "headers": {}}
     journey = {"site": {"url": url, "base": url, "hosts": []}, "secrets": {}, "session": session, "steps": [_STEP] * 2}
-    ways = {"sentinel": {"watchers": [f"127.0.0.1:{sentinel}"], "master": "primary"}}
-    ways |= {"service": {"host": f"127.0.0.1:{redis}"}}
+    endpoints = {"sentinel": {"watchers": [f"127.0.0.1:{sentinel}"], "master": "primary"}}
+    endpoints |= {"service": {"host": f"127.0.0.1:{redis}"}}
     return {
         "pages, 2 ways, 200/s": [HttpProbe(name, 100, [url], expect_words="Welcome") for name in ("near", "far")],
         "journeys of 2 requests, 50/s": [JourneyProbe("journey", 50, 5, journey)],
         "Redis, 2 ways, 200/s": [
-            StoreProbe("holdfast.stores.redis.probe", name, 100, "bench", way | {"waits": False})
-            for name, way in ways.items()
+            StoreProbe("holdfast.stores.redis.probe", name, 100, "bench", endpoint | {"waits": False})
+            for name, endpoint in endpoints.items()
         ],
     }
 
 
 def measure(checkout, patch, probes, frozen):
-    """In ms: CPU for an attempt, median and 95th percentile of lateness, the width of the bounds; and failures."""
+    """Run the probes with a checkout's agent, and freeze the server processes in `frozen` midway.
+
+    Return CPU per attempt, median and p95 scheduling delay, and the gap between the downtime bounds (all in ms), then
+    the number of failed attempts.
+    """
     plan = dumps(ProbePlan(probes, 2 * _HEALTHY_S + _FROZEN_S).body("bench"))
     with TemporaryDirectory() as folder:
         command = [sys.executable, "-c", _AGENT.format(patch=patch), folder, plan]
@@ -113,12 +117,12 @@ def measure(checkout, patch, probes, frozen):
                     process.send_signal(number)
             cpu = float(agent.stdout.read())
         (journal := Journal()).feed((Path(folder) / "bench.ndjson").read_bytes())
-    by_way = [journal.attempts(probe.name) for probe in probes]
-    failed = sum(not attempt.ok for attempts in by_way for attempt in attempts)
-    assert failed < sum(map(len, by_way)), f"Every attempt failed, so there is nothing to measure: {by_way[0][0]}"
-    late = [attempt.start - attempt.planned for attempts in by_way for attempt in attempts]
-    width = max(gap.upper - gap.lower for gap in (longest(gaps(attempts, journal.begin)) for attempts in by_way))
-    times = (cpu / len(late), median(late), quantiles(late, n=20)[-1], width)
+    by_probe = [journal.attempts(probe.name) for probe in probes]
+    failed = sum(not attempt.ok for attempts in by_probe for attempt in attempts)
+    assert failed < sum(map(len, by_probe)), f"Every attempt failed, so there is nothing to measure: {by_probe[0][0]}"
+    delays = [attempt.start - attempt.planned for attempts in by_probe for attempt in attempts]
+    width = max(gap.upper - gap.lower for gap in (longest(gaps(attempts, journal.begin)) for attempts in by_probe))
+    times = (cpu / len(delays), median(delays), quantiles(delays, n=20)[-1], width)
     return [*(1000 * seconds for seconds in times), failed]
 
 

@@ -28,19 +28,21 @@ FACTS = ("id", "sale_number", "total")
 
 
 def write_files(folder: Path, count: int) -> tuple[Path, Path]:
-    """What the clients were told, and what is stored, with the planted mistakes: made before the clock starts."""
-    told, stored = folder / "told", folder / "stored"
-    with told.open("w") as asked, stored.open("w") as kept:
+    """Write a file of attempts and a file of stored rows with planted errors, and return their paths. Not timed."""
+    attempts_path, stored = folder / "told", folder / "stored"
+    with attempts_path.open("w") as attempts_file, stored.open("w") as rows_file:
         for number in range(count):
             client, seq = f"c{number % CLIENTS}", number // CLIENTS
             outcome = "info" if number % UNKNOWN == 0 else "ok"
             proof, facts = note(LEDGER, client, seq, "ring", "1"), facts_of(number)
-            asked.write("\t".join((client, str(seq), f"{number / 50:.3f}", outcome, proof.checksum, *facts)) + "\n")
+            attempts_file.write(
+                "\t".join((client, str(seq), f"{number / 50:.3f}", outcome, proof.checksum, *facts)) + "\n"
+            )
             if number % ALTERED == 2:
                 facts[2] = "1.00"
             line = "\t".join((str(proof), *facts)) + "\n"
-            kept.write(line * copies(number))
-    return told, stored
+            rows_file.write(line * copies(number))
+    return attempts_path, stored
 
 
 def attempts(file: Path) -> Iterator[Attempt]:
@@ -65,7 +67,9 @@ def rows(file: Path) -> Iterator[StoredRow]:
 
 def copies(number: int) -> int:
     """How often a write is stored."""
-    return 0 if number % LOST == 1 else 2 if number % DOUBLED == 3 else 1
+    if number % LOST == 1:
+        return 0
+    return 2 if number % DOUBLED == 3 else 1
 
 
 def facts_of(number: int) -> list[str]:
@@ -76,16 +80,16 @@ def facts_of(number: int) -> list[str]:
 def main(count: int = WRITES) -> int:
     """Measures, prints, and says by the exit code whether the limits hold and every planted mistake was found."""
     with tempfile.TemporaryDirectory() as folder:
-        told, stored = write_files(Path(folder), count)
+        attempts_path, stored = write_files(Path(folder), count)
         begin, began = time.perf_counter(), time.process_time()
-        verdict = compare(attempts(told), rows(stored), "the leader", fault=count / 100)
+        verdict = compare(attempts(attempts_path), rows(stored), "the leader", fault=count / 100)
         wall, seconds, megabytes = time.perf_counter() - begin, time.process_time() - began, peak()
     found = {"lost": len(verdict.lost), "doubled": len(verdict.duplicates), "altered": len(verdict.altered)}
-    sure = [number for number in range(count) if number % UNKNOWN]
+    acknowledged = [number for number in range(count) if number % UNKNOWN]
     planted = {
-        "lost": sum(copies(number) == 0 for number in sure),
+        "lost": sum(copies(number) == 0 for number in acknowledged),
         "doubled": sum(copies(number) == 2 for number in range(count)),
-        "altered": sum(number % ALTERED == 2 and copies(number) > 0 for number in sure),
+        "altered": sum(number % ALTERED == 2 and copies(number) > 0 for number in acknowledged),
     }
     sys.stdout.write(
         f"{count} writes: {seconds:.1f} s of processor time ({wall:.1f} s), {megabytes:.0f} MB at most; "

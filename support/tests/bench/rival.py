@@ -1,4 +1,4 @@
-"""The killed primary of the set-up `patroni` as Chaos Toolkit does it, and how long its members take to rejoin."""
+"""Kills the primary of the `patroni` fixture with Chaos Toolkit for comparison, and times the recovery."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from holdfast.kube.workloads import is_ready
 
 _RELEASE = "chaostoolkit==1.19.0"
 _NAMESPACE, _MEMBERS = "databases", 3
-_WHOLE_S = 120.0
+_READY_TIMEOUT_S = 120.0
 _PSQL = "psql --no-psqlrc -Atq -h /run/postgresql -U postgres -c"
 _PRIMARY = "$k get pods -l role=primary -o name"
 _STREAMING = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
@@ -59,14 +59,16 @@ def chaos_toolkit(kubectl: str) -> tuple[float, float]:
         subprocess.run([*chaos, "--version"], cwd=folder, check=True, capture_output=True)  # installs it
         begun = time.monotonic()
         subprocess.run([*chaos, "run", "experiment.json"], cwd=folder, check=True, capture_output=True)
-        whole = time.monotonic() - begun
+        total_s = time.monotonic() - begun
         states = json.loads(Path(folder, "journal.json").read_text())["steady_states"]
-    return whole - sum(states[when]["probes"][1]["duration"] for when in ("before", "after")), whole
+    return total_s - sum(states[when]["probes"][1]["duration"] for when in ("before", "after")), total_s
 
 
 @contextmanager
 def incomplete_for() -> Iterator[list[float]]:
-    """Afterwards the list has the seconds for which a member was missing or not Ready: outage plus rejoin."""
+    """Yield a list that, after the block, holds one value: the seconds for which any member was missing or
+    not Ready.
+    """
     cluster, ended, missing = choice.settle(lambda _: None).connect(), threading.Event(), list[float]()
 
     def ready() -> int:
@@ -78,7 +80,7 @@ def incomplete_for() -> Iterator[list[float]]:
                 missing.append(time.monotonic())
 
     # A member streams some seconds before it is Ready: that time belongs to the fault before this one.
-    eventually(lambda _: ready(), equal_to(_MEMBERS), _WHOLE_S, "The database is not whole")
+    eventually(lambda _: ready(), equal_to(_MEMBERS), _READY_TIMEOUT_S, "The database is not whole")
     (thread := threading.Thread(target=watch)).start()
     seconds: list[float] = []
     try:

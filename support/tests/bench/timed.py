@@ -33,40 +33,46 @@ class Timed:
 
 def timed(*command: str, profile: str = "") -> Timed:
     """Runs `holdfast test` or `behave`, and keeps what it printed. Ends the benchmark when it has run no scenario."""
-    (kept := Path(tempfile.gettempdir(), "holdfast-bench")).mkdir(exist_ok=True)
-    folder = Path(tempfile.mkdtemp(prefix=f"{time.strftime('%H%M%S')}-{profile}-", dir=kept))
+    (output_root := Path(tempfile.gettempdir(), "holdfast-bench")).mkdir(exist_ok=True)
+    folder = Path(tempfile.mkdtemp(prefix=f"{time.strftime('%H%M%S')}-{profile}-", dir=output_root))
     variables = {**os.environ, RUN_DIR_VARIABLE: str(folder / "run"), "HOLDFAST_PROFILE": profile}
     log, results = folder / "output.log", folder / "run" / "results"
-    begun, idle, judged = time.time(), _idle_s(), 0.0
+    started, idle, verdict_at = time.time(), _idle_s(), 0.0
     piped = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
     with (
         log.open("w", buffering=1) as output,
         subprocess.Popen(command, cwd=workspace_dir(), env=variables, **piped) as process,
     ):
         for line in process.stdout:
-            output.write(f"{time.time() - begun:6.1f} {line}")
+            output.write(f"{time.time() - started:6.1f} {line}")
             if line.startswith("... building the report"):
-                judged = time.time()
-    over = time.time()
-    busy = 1 - (_idle_s() - idle) / (over - begun)
-    ran = [one for one in last_told(results) if one["status"] != "skipped" and "steps" in one]
+                verdict_at = time.time()
+    finished = time.time()
+    busy = 1 - (_idle_s() - idle) / (finished - started)
+    ran = [result for result in last_told(results) if result["status"] != "skipped" and "steps" in result]
     if not ran:
         sys.exit(f"{' '.join(command)} ran no scenario: see {log}")
-    phases = Counter({"start": min(one["start"] for one in ran) / 1000 - begun})
-    phases["report and exit"] = over - max(one["stop"] for one in ran) / 1000
-    for one in ran:
-        steps = [step for step in one["steps"] if step["status"] != "skipped"]
+    phases = Counter({"start": min(result["start"] for result in ran) / 1000 - started})
+    phases["report and exit"] = finished - max(result["stop"] for result in ran) / 1000
+    for result in ran:
+        steps = [step for step in result["steps"] if step["status"] != "skipped"]
         for step in steps:
-            phases[re.sub(r"\d+", "N", step["name"].partition(" ")[2])] += _length(step)
-        phases["recovery check and clean-up"] += _length(one) - sum(map(_length, steps))
-    red = [f"{one['name']}: {one['statusDetails']['message']} ({log})" for one in ran if one["status"] != "passed"]
-    return Timed(over - begun, (judged or over) - begun, busy, len(ran), red, phases, read_failures(results))
+            phases[re.sub(r"\d+", "N", step["name"].partition(" ")[2])] += _duration_s(step)
+        phases["recovery check and clean-up"] += _duration_s(result) - sum(map(_duration_s, steps))
+    failed = [
+        f"{result['name']}: {result['statusDetails']['message']} ({log})"
+        for result in ran
+        if result["status"] != "passed"
+    ]
+    return Timed(
+        finished - started, (verdict_at or finished) - started, busy, len(ran), failed, phases, read_failures(results)
+    )
 
 
 def _idle_s() -> float:
-    """Since the host's boot, for one core."""
+    """Return the idle seconds per core since the host booted."""
     return float(Path("/proc/uptime").read_text().split()[1]) / os.cpu_count()
 
 
-def _length(told: dict) -> float:
-    return (told["stop"] - told["start"]) / 1000
+def _duration_s(result: dict) -> float:
+    return (result["stop"] - result["start"]) / 1000

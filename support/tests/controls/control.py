@@ -1,4 +1,4 @@
-"""What one control is, for every table of controls."""
+"""Defines a control: a pair of fakes which shows that a Then step can both pass and fail."""
 
 from __future__ import annotations
 
@@ -15,7 +15,11 @@ Make = Callable[[], Any]
 
 @dataclass(frozen=True)
 class Control:
-    """One sentence's fake: `well` and `broken` make what stands at `where`; `beside` is needed in both."""
+    """The fakes for one step. It must pass with the value from `well`, and fail with the value from `broken`.
+
+    `where` names what that value replaces. `things` (objects that earlier steps recorded) and `beside` (further
+    replacements) apply in both cases.
+    """
 
     where: str
     well: Make
@@ -25,32 +29,32 @@ class Control:
 
 
 def thing(well: Any, broken: Any, *things: Any, **beside: Any) -> Control:
-    """A control of something that an earlier step has recorded, beside other such things."""
+    """Return a control that replaces an object which an earlier step would have recorded."""
     return Control(THING, lambda: well, lambda: broken, things, beside)
 
 
 def looked_at(where: str, well: Any, broken: Any, *things: Any, **beside: Any) -> Control:
-    """A control of something that the step looks at, beside things that earlier steps have recorded."""
+    """Return a control that replaces the result of the function at the dotted path `where`."""
     return Control(where, lambda: well, lambda: broken, things, beside)
 
 
 def case(name: str, where: str, *things: Any, index: int = 0, **beside: Any) -> Control:
-    """A control with the good and one of the bad objects of a matcher's own tests."""
-    found = CASES[name]
-    return Control(where, lambda: found().good, lambda: found().bad[index][0], things, beside)
+    """Return a control that reuses the good value and the bad value at `index` of the matcher test case `name`."""
+    make_case = CASES[name]
+    return Control(where, lambda: make_case().good, lambda: make_case().bad[index][0], things, beside)
 
 
-def fake(**has: Any) -> Any:
-    """Something that has only what a step asks of it."""
-    return SimpleNamespace(**has)
+def fake(**attributes: Any) -> Any:
+    """Return a stub with only the given attributes."""
+    return SimpleNamespace(**attributes)
 
 
 class Later:
-    """What is as promised at the first look and no longer at any later one."""
+    """A callable that returns `first` on the first call, and `then` on every later one."""
 
     def __init__(self, first: Any, then: Any) -> None:
-        self._sights = [then, first]
+        self._values = [then, first]
 
     def __call__(self) -> Any:
-        """The next sight."""
-        return self._sights.pop() if len(self._sights) > 1 else self._sights[0]
+        """Return the next value."""
+        return self._values.pop() if len(self._values) > 1 else self._values[0]

@@ -1,4 +1,4 @@
-"""Customers of a control: what they got is made up; journal, traffic and the stories over it are the real ones."""
+"""Builds real journals, traffic and incidents for the controls from made-up attempts."""
 
 from __future__ import annotations
 
@@ -31,23 +31,25 @@ SETTINGS = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
 
 
 def attempts(probe: str, away: float = 0.0, since: float = FAULT, lasts: float = _LASTS_S, **bad: Any) -> list[Attempt]:
-    """One attempt after the other; from `since` on they fail for `away` seconds, `bad` tells how."""
+    """Return `lasts` seconds of attempts, which fail for `away` seconds from `since`. `bad` sets the
+    failures' fields.
+    """
     failed = {"outcome": "fail", "status": 503, "error": REASON, **bad}
     starts = [(seq, seq / RATE) for seq in range(int(lasts * RATE))]
     good = [Attempt(probe, seq, at, at, at + 0.05, "ok", "", 200, "db-1", "5") for seq, at in starts]
-    return [replace(one, **failed) if since <= one.start < since + away else one for one in good]
+    return [replace(attempt, **failed) if since <= attempt.start < since + away else attempt for attempt in good]
 
 
 def journal(found: Sequence[Attempt]) -> Journal:
     """The journal of a run that came to its end."""
     made = Journal()
-    made.rates, made.end_reason = {one.probe: RATE for one in found}, "over"
-    made._attempts = {(one.probe, one.seq): one for one in found}
+    made.rates, made.end_reason = {attempt.probe: RATE for attempt in found}, "over"
+    made._attempts = {(attempt.probe, attempt.seq): attempt for attempt in found}
     return made
 
 
 def ended(found: Sequence[Attempt]) -> Any:
-    """A run that is over."""
+    """Return a stub of a finished observer run with the given attempts."""
     made = journal(found)
     return fake(
         journal=made,
@@ -61,13 +63,15 @@ def ended(found: Sequence[Attempt]) -> Any:
 def customers(
     found: Sequence[Attempt], *, store: Any = None, instances: Sequence[str] = (), beside: Sequence[Attempt] = ()
 ) -> Traffic:
-    """Customers who have gone home; `beside` is what a second run has seen."""
+    """Return finished traffic with the attempts `found`. `beside` holds the attempts of a second observer run."""
     run, others = ended(found), [ended(beside)] if beside else []
     return Customers(run, "ledger", SALES, run.journal, others, list(instances), store=store)
 
 
 def happened(incident: Kind, instances: Sequence[Pod] = (), injection: Injection = INJECTION) -> Kind:
-    """An incident after its fault, with these instances of the application before it."""
+    """Mark the incident's fault as injected, and return it. `instances` are the application's pods before
+    the fault.
+    """
     incident.injection, incident.bar, incident.instances = injection, BAR, {"application": instances}
     return incident
 
@@ -75,6 +79,6 @@ def happened(incident: Kind, instances: Sequence[Pod] = (), injection: Injection
 def failover(
     found: Sequence[Attempt], *, instances: Sequence[Pod] = (), beside: Sequence[Attempt] = ()
 ) -> PostgresFailover:
-    """A failover that customers saw so; its world is that of the control."""
+    """Return a PostgreSQL failover with the given attempts. The control sets its world later."""
     traffic: Any = customers(found, instances=[pod.name for pod in instances], beside=beside)
     return happened(PostgresFailover(NO_WORLD, traffic, POD, DATABASE, SETTINGS), instances)

@@ -14,11 +14,11 @@ vocabulary.register(replace(vocabulary.registered(), profiles=[*vocabulary.regis
 
 
 def before_scenario(context: Any, _: Any) -> None:
-    """A world of its own for each."""
+    """Give the scenario a new fake world."""
     context.world = ControlWorld()
     context.suite = context.world.suite
 
 
 def after_scenario(context: Any, _: Any) -> None:
-    """Everything real stands in its place again."""
+    """Undo the control's patches."""
     context.world.restore()

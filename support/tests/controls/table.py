@@ -1,8 +1,7 @@
-"""What each control puts in the place of the shop: once as promised, once with exactly that promise broken.
+"""All controls by name. Each fakes the system twice: once keeping a promise, and once breaking exactly that promise.
 
-`where` names what is replaced: a recorded thing ("thing"), a part of the system ("installation.cache.view"), or the
-function of a module that looks at the system ("baskets.find_on_master"). The step, its matcher and its words
-are the real ones.
+`where` names what is replaced: a recorded object ("thing"), a method of the system ("installation.cache.view"), or a
+module's function that queries the system ("baskets.find_on_master"). The step, its matcher and its messages are real.
 """
 
 from __future__ import annotations

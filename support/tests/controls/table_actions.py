@@ -19,9 +19,9 @@ _SITE = {"url": "http://shop.example.org", "actions": {"reads the small print": 
 PROFILE = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": _SITE}})
 
 
-def answered(**how: Any) -> Any:
-    """A customer whose action the agent tells of so, and what that customer does."""
-    observer = fake(ask=lambda *_: asdict(ActionResult({}, {}, {}, **how)))
+def answered(**result_fields: Any) -> Any:
+    """Return a customer and an action, for which the observer reports an `ActionResult` with the given fields."""
+    observer = fake(ask=lambda *_: asdict(ActionResult({}, {}, {}, **result_fields)))
     system = fake(profile=PROFILE, website=fake(base=_SITE["url"]), observer=observer)
     return Customer(system, PROFILE.site.actions), understood(PROFILE, "reads the small print")[1]
 

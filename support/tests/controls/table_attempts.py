@@ -1,4 +1,4 @@
-"""Controls of what is tried and must not succeed: the attempts are the real ones, made over a shop that is made up."""
+"""Controls for requests that must be rejected. The real request code runs against a fake shop."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ OWN = fake(receipts=True, gold_price=True, export=True, drafts=True, jobs=True, 
 
 
 class Stored:
-    """A database that shows one ring of a shop, look after look; the last look stays."""
+    """A fake database with one ring. Each query returns its next state from `looks`, and the last state repeats."""
 
     unread = ()
 
@@ -36,7 +36,7 @@ class Stored:
         return self._looks.pop(0) if len(self._looks) > 1 else self._looks[0]
 
     def ask(self, statement: str, _: Any = ()) -> list[Mapping[str, Any]]:
-        """Tables, or rows of a table; nothing is found under any other question."""
+        """Return the table names or the ring's row, depending on the query. Other queries return no rows."""
         if "pg_class" in statement:
             return [{"name": "inventory_items"}]
         if "to_jsonb" in statement:
@@ -49,7 +49,7 @@ class Stored:
 
 
 class Answering:
-    """Somebody whose every call is answered so."""
+    """A fake HTTP session whose every method returns a response with the given status."""
 
     def __init__(self, status: int) -> None:
         self._status = status
@@ -59,17 +59,17 @@ class Answering:
 
 
 def shop(status: int) -> Store:
-    """A shop whose owner can do everything, and whose till is answered so."""
+    """Return a shop whose owner's requests succeed, and whose till's requests get `status`."""
     return Store(SHOP, Answering(201), Answering(status), [PIECE], _category="c")  # type: ignore[arg-type]
 
 
 def strange(status: int) -> Store:
-    """A shop whose people are all answered so."""
+    """Return a shop in which every user's requests get `status`."""
     return Store(SHOP, Answering(status), Answering(status), [PIECE], _category="c")  # type: ignore[arg-type]
 
 
 def system(status: int, looks: Sequence[Mapping[str, Any]]) -> Any:
-    """A shop system that answers strangers so, and has this stored."""
+    """Return a fake system that responds with `status`, and whose database shows the ring's states in `looks`."""
     return fake(truth=Stored(looks), way=Answering(status), own=OWN, every_instance=lambda _: {})
 
 
@@ -97,18 +97,18 @@ def sell(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
 
 
 def answered(attempt: Try, status: int) -> Control:
-    """Refused with this status; broken: done."""
+    """Return a control that passes if the request is rejected with `status`, and fails if it succeeds."""
     return Control(THING, lambda: attempt(status, [RING]), lambda: attempt(201, [RING]))
 
 
 def traced(attempt: Try, *looks: Mapping[str, Any]) -> Control:
-    """Refused without a trace; broken: the ring is stored so, look after look."""
+    """Return a control that fails if a rejected request changes the stored ring through the states in `looks`."""
     soon = {"refused_sales._SWEPT_S": 0.05}
     return Control(THING, lambda: attempt(400, [RING]), lambda: attempt(400, looks), (), soon)
 
 
 def suspended(served: Callable[[str], bool]) -> Control:
-    """Everything is refused to a suspended shop; broken: these paths are served."""
+    """Return a control that fails if a suspended shop can still use the paths that `served` accepts."""
 
     def work(by: Callable[[str], bool]) -> InvalidRequests:
         return try_everything(system(403, [RING]), store(people(by)))

@@ -42,7 +42,7 @@ def valued(
     total: str = "30.00",
     lost: LostWorker | None = None,
 ) -> Valuation:
-    """A valuation of two kinds of rings, 30.00 in all, of which the shop tells so."""
+    """Return a valuation job that the shop reports with these fields. The correct total is 30.00."""
     done = {"steps_done": 2 if status == "DONE" else 1, "steps_total": 2}
     told = {"status": status, "worker": worker, "deliveries": deliveries, "total": total, **done}
     owner = fake(job=lambda _: HttpResponse("GET", "/j", 200, json.dumps(told)))
@@ -50,7 +50,7 @@ def valued(
 
 
 def told(job: str) -> str:
-    """The journal of a worker that did this job."""
+    """Return the log of a worker that started and finished this job."""
     return "\n".join(json.dumps({"event": event, "job_id": job}) for event in ("job_started", "job_finished"))
 
 
@@ -84,12 +84,12 @@ def at(seconds: float) -> str:
 
 
 def price(age: float, period: float = 50) -> HttpResponse:
-    """A price of this age, of the period that began then."""
+    """Return a gold price response that is `age` seconds old, for the period that started at second `period`."""
     return HttpResponse("GET", "/g", 200, json.dumps({"age_s": age, "period_start": at(period)}))
 
 
 def priced(*told: HttpResponse) -> Store:
-    """A shop that tells this price, or one after the other."""
+    """Return a shop that responds with the first gold price once, and with the last from then on."""
     return Store(SHOP, fake(gold_price=Later(told[0], told[-1])), fake())
 
 
@@ -117,7 +117,7 @@ def hang() -> HungProcess:
 
 
 def jobs(*finished: float, last: str = "DONE") -> list[dict[str, Any]]:
-    """Valuations that the other worker has finished then, and what became of the last one."""
+    """Return rows of jobs that the healthy worker finished at these seconds. `last` is the last job's status."""
     found = [{**DONE, "id": "j", "lines": 5, "worker": "worker-b", "finished": at(moment)} for moment in finished]
     return [*found[:-1], {**found[-1], "status": last}]
 
@@ -145,18 +145,22 @@ def revived(where: str, well: Any, broken: Any, **others: Any) -> Control:
 AGAIN, NEVER = ContainerState("u", "c1", 1), ContainerState("u", "c0", 0)
 NOTICED = {"metadata": {"uid": "e"}, "message": "Liveness probe failed: time is over"}
 CHECK: dict[str, Any] = {"spec": {"template": {"spec": {"containers": []}}}}
-ORDERED = [replace(one, outcome="ok" if one.seq < 5 else "fail") for one in attempts(SALES)[:8]]
+ORDERED = [replace(attempt, outcome="ok" if attempt.seq < 5 else "fail") for attempt in attempts(SALES)[:8]]
 
 # ---------------------------------------------------------------- work while the cache changes its master
 
-ASKED = [replace(one, facts={"id": f"j{one.seq}"}) for one in attempts(JOBS) if FAULT - 2 < one.start < FAULT + 4]
+ASKED = [
+    replace(attempt, facts={"id": f"j{attempt.seq}"})
+    for attempt in attempts(JOBS)
+    if FAULT - 2 < attempt.start < FAULT + 4
+]
 INCIDENT = happened(MasterFailover(NO_WORLD, customers([]), replace(POD, name="redis-1"), CACHE))
 
 
 def stored(asked: Sequence[Any], lines: int = 5) -> list[dict[str, Any]]:
-    """These jobs as they are stored, the first of them with so many lines."""
+    """Return the database rows of the requested jobs. The first has `lines` lines, and the others have five."""
     counts = [lines, *(5 for _ in asked[1:])]
-    return [{**DONE, "id": one.facts["id"], "lines": count} for one, count in zip(asked, counts, strict=True)]
+    return [{**DONE, "id": attempt.facts["id"], "lines": count} for attempt, count in zip(asked, counts, strict=True)]
 
 
 def accepted(broken: list[dict[str, Any]]) -> Control:

@@ -22,19 +22,19 @@ _INJECTION = Injection(_FROZEN, "", "", "", "before", "after", "ended")
 _UNREAD: Any = None  # what no step of these sentences looks at
 
 
-def _spoilt(**change: Any) -> list[ServerLoss]:
-    """What one server has in the end is another thing."""
+def _with_changed_server(**change: Any) -> list[ServerLoss]:
+    """Return the passing server losses, with the final value on one server changed."""
     last = GOOD[-1]
     return [*GOOD[:-1], replace(last, on_servers=[replace(last.on_servers[0], **change), *last.on_servers[1:]])]
 
 
-def _shown(**change: Any) -> list[ServerLoss]:
-    """What the shop shows in the end is another thing."""
+def _with_changed_response(**change: Any) -> list[ServerLoss]:
+    """Return the passing server losses, with the final value that the shop returns changed."""
     return [*GOOD[:-1], replace(GOOD[-1], shown=replace(GOOD[-1].shown, **change))]
 
 
-def _during(outcome: Any, error: str = "") -> MasterFailover:
-    """Both followers stood still from 10 s to 30 s; so ended what was written from the 15th second on."""
+def _frozen_replicas_incident(outcome: Any, error: str = "") -> MasterFailover:
+    """Return an incident with both replicas frozen from 10 s to 30 s. Writes from 15 s to 30 s have `outcome`."""
     attempts: list[Attempt] = [
         *(write(n / 20, "ok") for n in range(200)),
         *(write(10 + n / 20, "fail", "NOREPLICAS Not enough good replicas") for n in range(100)),
@@ -55,7 +55,10 @@ def _during(outcome: Any, error: str = "") -> MasterFailover:
     return happened(MasterFailover(NO_WORLD, traffic, CACHE.servers[0].pod, CACHE), injection=_INJECTION)
 
 
-_REFUSED, _ACCEPTED = _during("fail", "NOREPLICAS Not enough good replicas"), _during("uncopied")
+_REFUSED, _ACCEPTED = (
+    _frozen_replicas_incident("fail", "NOREPLICAS Not enough good replicas"),
+    _frozen_replicas_incident("uncopied"),
+)
 _BESIDE: dict[str, Any] = {"installation.cache.ask_server": [["min-replicas-to-write", "1"]]}
 _AT_REST: dict[str, Any] = {"installation.cache.view": CACHE}
 
@@ -65,13 +68,15 @@ CONTROLS: dict[str, Control] = {
         lambda: ReadBack([LEDGER] * 3),
         lambda: ReadBack([replace(LEDGER, lost=["x"])] * 3),
     ),
-    "lost cache servers": thing(LOSSES, replace(LOSSES, losses=_spoilt(content=None)), **_AT_REST),
+    "lost cache servers": thing(LOSSES, replace(LOSSES, losses=_with_changed_server(content=None)), **_AT_REST),
     "return of cache servers": thing(
         LOSSES, replace(LOSSES, losses=[*GOOD[:-1], replace(GOOD[-1], back=61.0)]), **_AT_REST
     ),
-    "basket in the shop": thing(LOSSES, replace(LOSSES, losses=_shown(content="one ring"))),
-    "value in a cache": thing(LOSSES, replace(LOSSES, losses=_shown(content="another"))),
-    "lifetime of the basket": thing(LOSSES, replace(LOSSES, losses=_shown(left=GOOD[-2].shown.left + 1))),
+    "basket in the shop": thing(LOSSES, replace(LOSSES, losses=_with_changed_response(content="one ring"))),
+    "value in a cache": thing(LOSSES, replace(LOSSES, losses=_with_changed_response(content="another"))),
+    "lifetime of the basket": thing(
+        LOSSES, replace(LOSSES, losses=_with_changed_response(left=GOOD[-2].shown.left + 1))
+    ),
     "refused writes": Control(
         THING, lambda: _REFUSED, lambda: _ACCEPTED, (), _BESIDE | {"redis/failover.read_at": STORED}
     ),

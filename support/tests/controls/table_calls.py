@@ -14,7 +14,7 @@ _ASKED = CustomerRequests([ANSWER])
 
 
 def _called(times: int, later: int = 0, deadline: str = "-") -> Any:
-    """A proxy that has seen so many calls for the request, and some more after the first look."""
+    """Return a fake proxy that reports `times` calls on the first poll, and `later` more afterwards."""
     call = {"request_id": ANSWER.request_id, "deadline": deadline}
     seen = Later([call] * times, [call] * (times + later))
     return fake(calls=lambda *_: seen())

@@ -35,7 +35,7 @@ def interrupted() -> Control:
 
 
 def looks(away: float = 0.0) -> Any:
-    """Customers who look at goods; nobody was answered for so long."""
+    """Return read traffic that failed for `away` seconds."""
     return customers(attempts(LOOKS, away, lasts=400.0))  # seconds: more than 3000 of them after the fault
 
 
@@ -60,13 +60,13 @@ def sales(where: str, well: Any, broken: Any, *things: Any) -> Control:
 
 
 def visited(status: int = 200, seconds: float = 0.1) -> Visits:
-    """What the page was answered through one entrance."""
+    """Return one request for the home page through an ingress node, with this status and latency."""
     page = HttpResponse("GET", "/", status, "<h1>Notes</h1>", seconds=seconds)
     return Visits(Web(url="http://notes.example.org", contains="Notes"), {"one": page}, list)
 
 
 def certified(days: int, distrust: str = "") -> Certificates:
-    """A certificate that lasts so long."""
+    """Return a certificate that expires in `days` days. `distrust` is its verification error, if any."""
     shown = Shown("one", [issue("notes", names=["notes.example.org"], days=days).certificate], distrust)
     return Certificates([shown], datetime.now(UTC))
 

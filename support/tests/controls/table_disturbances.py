@@ -26,7 +26,7 @@ BESIDE = MemberWriter(MINORITY, POD.name, ["no synchronous replica"])
 
 
 def drain(staying: dict[tuple[str, str], ApiError | None], ago: float = 20.0, took: float = 10.0) -> Drain:
-    """Of shop/site-0, begun so long ago. `staying`: the pods still on the node, each with its refusal."""
+    """Return a drain that started `ago` seconds ago. `staying` maps the remaining pods to their eviction errors."""
     fault, at = NodeDrained(JobSettings("run", Source()), "two", "shop", ["site-0"], 480), SYSTEM_CLOCK.now() - ago
     fault._left = dict.fromkeys(staying, "uid")
     fault.refused = {pod: error for pod, error in staying.items() if error}
@@ -35,14 +35,14 @@ def drain(staying: dict[tuple[str, str], ApiError | None], ago: float = 20.0, to
 
 
 def cut_off(confirming: float) -> PostgresFailover:
-    """The primary has confirmed the writes beside it for so long after the cut."""
+    """Return a partition in which the isolated primary acknowledged writes for another `confirming` seconds."""
     return failover(attempts(DIRECT), beside=attempts(MINORITY, 90.0, IN_EFFECT + confirming))
 
 
 def waited(seconds: float, found: Sequence[Attempt] = (), patience: float = 20.0) -> Incident:
-    """The requests that failed got their error after so long."""
+    """Return an incident in which each failed request took `seconds` to fail."""
     asked = found or attempts(SALES, 5.0, IN_EFFECT)
-    traffic = customers([one if one.ok else replace(one, end=one.start + seconds) for one in asked])
+    traffic = customers([attempt if attempt.ok else replace(attempt, end=attempt.start + seconds) for attempt in asked])
     traffic.patience = patience
     return happened(Incident(NO_WORLD, traffic, None))
 

@@ -1,4 +1,4 @@
-"""Controls of the autoscaler, of sizes, and of a rush from its first request to the smallest size again."""
+"""Controls for the autoscaler, from the start of a load spike until it has scaled back to minReplicas."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _LOAD: Any = SimpleNamespace(plan=PLAN)
 
 
 def _system(pods: str = "30") -> Any:
-    """With a budget of so many pods, 19 of which are there."""
+    """Return a fake system with a quota of `pods` pods, of which 19 are in use."""
     figures = {"spec": {"hard": {"pods": pods}}, "status": {"used": {"pods": "19"}}}
     cluster = SimpleNamespace(list=lambda kind, _: [figures] if kind == "resourcequotas" else [])
     return SimpleNamespace(profile=SHOP, own=Own(**SHOP.own), cluster=cluster, namespace="shop", names_instances=True)
@@ -37,18 +37,18 @@ _ROOMY = replace(GROWN, desired=6, living=list("abcdef"), ready=list("abcdef"))
 
 
 def sampler(samples: Sequence[ScalingSample], now: ScalingSample = SAMPLE) -> Any:
-    """Has seen these samples, and sees `now` whenever it looks, however late it is."""
+    """Return a fake sampler with this history, whose every new sample is `now`."""
     later = replace(now, at=float("inf"))
     return SimpleNamespace(samples=samples, look=lambda: later, answered=frozenset())
 
 
-def every_second(since: int, until: int, one: ScalingSample) -> list[ScalingSample]:
-    """The same at every second."""
-    return [replace(one, at=float(at)) for at in range(since, until)]
+def every_second(since: int, until: int, sample: ScalingSample) -> list[ScalingSample]:
+    """Return a copy of the sample for each second from `since` to `until`."""
+    return [replace(sample, at=float(at)) for at in range(since, until)]
 
 
 def customers(*, good: int = 1200, late: float = 0.0) -> list[Any]:
-    """What 1200 customers got at their pace, ten a second; `good` of them were answered."""
+    """Return 1200 requests at ten per second, of which the first `good` succeeded."""
     return [attempt(at / 10, good=at < good, by="de"[at % 2], late=late) for at in range(1200)]
 
 
@@ -81,12 +81,12 @@ def _in(system: Any, rush: LoadPeak) -> LoadPeak:
 
 
 def grown(largest: ScalingSample = GROWN, since: int = 40) -> list[ScalingSample]:
-    """Three instances with as much to do as for five, then so many until the end of the rush."""
+    """Return samples of three overloaded pods that scale up to `largest` at second `since`."""
     return [*every_second(5, since, _BUSY), *every_second(since, 80, largest)]
 
 
 def shrunk(*between: ScalingSample, last: ScalingSample = SAMPLE) -> list[ScalingSample]:
-    """Grown, then so from the end of the rush on, and three instances from 100 s on."""
+    """Return samples that scale up, pass through `between` after the load spike, and are `last` from 100 s on."""
     falling = [*every_second(80, 95, replace(GROWN, desired=4)), *between]
     return [*grown(), *falling, *every_second(100, 140, SAMPLE), replace(last, at=140.0)]
 
@@ -109,7 +109,7 @@ CONTROLS: dict[str, Control] = {
     "speed of growth": thing(story(grown()), story(grown(since=71))),
     "largest size": thing(story(grown()), story(grown(_CROWDED))),
     "room for the largest size": thing(story(grown()), _in(_system("19"), story(grown(replace(GROWN, living=["a"]))))),
-    "new instances": thing(story(grown()), story(grown(), looks=[replace(one, instance="d") for one in customers()])),
+    "new instances": thing(story(grown()), story(grown(), looks=[replace(look, instance="d") for look in customers()])),
     "extra instances": thing(story(shrunk()), story(shrunk(), now=GROWN)),
     "smallest size": thing(_REST, _TOO_SMALL),
     "direction of the size": thing(_REST, _UP_AGAIN),

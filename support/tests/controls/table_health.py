@@ -1,4 +1,4 @@
-"""Controls of what the shop tells of itself: health pages, counters, figures of use, logs."""
+"""Controls for the shop's health endpoints, metrics and logs."""
 
 from __future__ import annotations
 
@@ -30,8 +30,8 @@ _WITHOUT_CACHE = pages((DETAILED, 503, checks(cache=AWAY)), (READY, 200, {"cache
 _WITHOUT_WORKERS = pages((DETAILED, 503, checks(celery=AWAY)))
 _OVERDONE = pages((DETAILED, 503, checks(database=AWAY, celery=AWAY)), NOT_READY)
 _SLOW = [
-    replace(one, answers={path: replace(answer, seconds=3.1) for path, answer in one.answers.items()})
-    for one in _WITHOUT_DATABASE.pages
+    replace(page, answers={path: replace(answer, seconds=3.1) for path, answer in page.answers.items()})
+    for page in _WITHOUT_DATABASE.pages
 ]
 _KEY = "k9-only-the-shop-knows-it"
 _LINES = journal({}, {**ASKED, "route": "", "duration_ms": 1.0})

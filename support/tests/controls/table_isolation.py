@@ -1,4 +1,4 @@
-"""Controls of shops beside each other: what each of them sees and is answered, and whether its people can work."""
+"""Controls for the isolation of tenants, and for suspended shops."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from support.tests.controls.control import Control, looked_at, thing
 
 
 def people(served: Callable[[str], bool]) -> Any:
-    """A session whose calls of these paths are done; all others are refused because the shop is suspended."""
+    """Return a fake session that succeeds on paths that `served` accepts, and is rejected as suspended on others."""
 
     def send(method: str, path: str, *_: Any) -> HttpResponse:
         return replace(SALE if served(path) else SUSPENDED, method=method, path=path)
@@ -37,15 +37,17 @@ _FEW: dict[str, Any] = {"side_by_side.NEEDED": 3}  # answers that a verdict need
 
 
 def at_instance(well: Any, broken: Any) -> Control:
-    """At the entrance everything is well; at the instance it is so."""
+    """Return a control that varies the session that goes directly to a pod. The one through the ingress
+    always passes.
+    """
     return looked_at("installation.at_instance", well, broken, store(well), **_PODS)
 
 
-def _heard_also(told: str) -> SideBySide:
-    """Three answers, and a refusal that tells of this."""
-    (one,) = heard(f'{{"id": "{OWN}"}}').tenants
-    refusal = replace(one.answers[0], status=400, text=f'{{"item": "{told}"}}')
-    return SideBySide([replace(one, answers=[*one.answers, refusal])])
+def _heard_also(item_id: str) -> SideBySide:
+    """Return a tenant's responses, plus a 400 response that mentions `item_id`."""
+    (tenant,) = heard(f'{{"id": "{OWN}"}}').tenants
+    refusal = replace(tenant.answers[0], status=400, text=f'{{"item": "{item_id}"}}')
+    return SideBySide([replace(tenant, answers=[*tenant.answers, refusal])])
 
 
 CONTROLS: dict[str, Control] = {

@@ -1,4 +1,4 @@
-"""Controls of who leads: database and cache after a loss, a planned change, and a leader that went on alone."""
+"""Controls for the primary of the database and the cache: failover, switchover and split brain."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _LEADER, _SYNCHRONOUS = (member.pod for member in DATABASE.members[:2])
 
 
 def lost_copy() -> PostgresFailover:
-    """db-0 has led on timeline 4 when the fault came, which still lasts; the synchronous follower is left."""
+    """Return an ongoing fault that began with db-0 as primary on timeline 4. The synchronous replica survives."""
     run = SimpleNamespace(marks={"before": 0.0, "after": 0.1}, to_suite_time=lambda _: float("inf"))
     traffic: Any = SimpleNamespace(run=run)
     made = PostgresFailover(NO_WORLD, traffic, _LEADER, DATABASE, SETTINGS, remaining=_SYNCHRONOUS)
@@ -39,15 +39,15 @@ def lost_copy() -> PostgresFailover:
 
 
 def succession(by: str = "db-1", *, planned: bool = False) -> PostgresFailover:
-    """db-0 has led on timeline 4; since then this member has confirmed sales, on timeline 5."""
-    made = customers.failover([replace(one, answered_by=by) for one in attempts(SALES, 5.0)])
+    """Return a failover from db-0 on timeline 4 to the member `by` on timeline 5."""
+    made = customers.failover([replace(attempt, answered_by=by) for attempt in attempts(SALES, 5.0)])
     made.planned, made.traffic.run.journal.rates[DIRECT] = planned, customers.RATE
     return made
 
 
 def led_by_next(timeline: int) -> ClusterView:
-    """db-1 leads on this timeline."""
-    members = [replace(one, names=["db-1"], timeline=timeline) for one in DATABASE.members]
+    """Return a view in which db-1 is the primary on this timeline."""
+    members = [replace(member, names=["db-1"], timeline=timeline) for member in DATABASE.members]
     return replace(DATABASE, members=members, record_leader="db-1", record_address=_SYNCHRONOUS.ip)
 
 

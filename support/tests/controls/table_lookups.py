@@ -62,7 +62,7 @@ def _cache(view: CacheView) -> Leader:
 
 
 def _kept(*places: bool) -> Leader:
-    """Servers of which some keep on disk what they have."""
+    """Return the assessment of a cache with one server per argument, which says whether it persists its data."""
     return _assessed(lambda _: [f"redis-{number} keeps nothing" for number, kept in enumerate(places) if not kept])
 
 

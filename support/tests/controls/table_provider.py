@@ -21,7 +21,7 @@ _BACK: dict[str, Any] = {"installation.cache.await_rejoin": None}
 
 def _failed_over(away: float) -> ProviderFailover:
     """30 s are promised. The provider begins 40 s after the command, which must not count."""
-    run = ended([replace(one, checksum="sum") for one in attempts(DIRECT, away, FAULT + 40, _LASTS_S)])
+    run = ended([replace(attempt, checksum="sum") for attempt in attempts(DIRECT, away, FAULT + 40, _LASTS_S)])
     store: Any = fake(entry=fake(noun="cache"), identity=lambda: Identity("new", primary=True))
     effect = fake(before=Identity("old", primary=True), unchanged=FAULT + 40, changed=0.0, by_silence=False)
     asked: Any = fake(host="cache.test", back_within=30.0, effect=effect)

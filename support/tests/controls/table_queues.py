@@ -24,18 +24,21 @@ READER = "reader"
 
 
 def sent(away: float = 5.0) -> list[Attempt]:
-    """Ten messages a second, which are refused for so long from the fault on."""
-    return [replace(one, checksum=note("ledger", DIRECT, one.seq, "").checksum) for one in attempts(DIRECT, away)]
+    """Return ten writes per second, which fail for `away` seconds after the fault."""
+    return [
+        replace(attempt, checksum=note("ledger", DIRECT, attempt.seq, "").checksum)
+        for attempt in attempts(DIRECT, away)
+    ]
 
 
 def polls(writes: Sequence[Attempt], silent: float = 0.0, since: float = FAULT) -> list[Attempt]:
-    """A consumer that asks after each write. It gets nothing for so long, and then all that has piled up."""
+    """Return a consumer's poll after each write. It receives nothing for `silent` seconds, and then the backlog."""
     found, waiting = [], list[Consumed]()
-    for one in writes:
-        text, at = str(note("ledger", DIRECT, one.seq, "")), one.end + 0.01
-        waiting += [Consumed("deliver", text, "ok", one.key, one.seq)] if one.ok else []
+    for attempt in writes:
+        text, at = str(note("ledger", DIRECT, attempt.seq, "")), attempt.end + 0.01
+        waiting += [Consumed("deliver", text, "ok", attempt.key, attempt.seq)] if attempt.ok else []
         got, waiting = ([], waiting) if since <= at < since + silent else (waiting, [])
-        found.append(Attempt(READER, one.seq, at, at, at + 0.01, "ok", consumed=got))
+        found.append(Attempt(READER, attempt.seq, at, at, at + 0.01, "ok", consumed=got))
     return found
 
 
@@ -47,14 +50,14 @@ def read_by(writes: Sequence[Attempt], reads: Sequence[Attempt]) -> PostgresFail
 
 
 def stored(writes: Sequence[Attempt], kept: Sequence[Attempt], reads: Sequence[Attempt] = ()) -> ReadBack:
-    """Three places, each of which has the confirmed ones of `kept` in this order."""
-    rows = [StoredRow(one.probe, one.seq, one.checksum) for one in kept if one.ok]
+    """Return a read-back from three servers, which each hold the acknowledged writes of `kept` in order."""
+    rows = [StoredRow(attempt.probe, attempt.seq, attempt.checksum) for attempt in kept if attempt.ok]
     history = History([ObservedAttempts([*writes, *reads], 0.0)], FAULT, "ledger")
     return ReadBack.of(history, [Reading(f"db-{number}", rows) for number in range(3)])
 
 
 def servers(*wrong: str) -> Servers:
-    """Of a store that has these problems, and these findings."""
+    """Return the servers of a fake store that reports the given texts as both problems and findings."""
     store: Any = fake(entry=fake(noun="queue"), problems=lambda _: [*wrong], findings=lambda *_: [*wrong])
     return Servers(store)
 

@@ -1,4 +1,4 @@
-"""Controls of recoveries: lost machines, second failures, a database that is away, cold starts."""
+"""Controls for recovery from node loss, a second failure, database downtime and a cold start."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ _MOVABLE = {"metadata": {"name": "django-1"}, "spec": {"nodeName": "n1"}}
 
 
 def lost_node(away: float = 5.0) -> LostNode:
-    """The loss of "n9", of which one entrance was away for so long."""
+    """Return the loss of node "n9", during which requests through ingress node "n1" failed for `away` seconds."""
     traffic = customers(attempts(SALES, 5.0), beside=attempts(f"{THROUGH}-n1", away))
     return happened(LostNode(NO_WORLD, traffic, POD, DoomedNode("n9", {}), entrances=["n1"]))
 
@@ -81,7 +81,7 @@ def strong(where: str, well: Any, broken: Any, **beside: Any) -> Control:
 
 
 def second_failure(away: float) -> Any:
-    """Sales were away for so long from the first failure on; the second one came 10 s later."""
+    """Return a failover in which sales failed for `away` seconds. The second fault comes 10 s after the first."""
     return failover(attempts(SALES, away))
 
 
@@ -96,12 +96,12 @@ def said(ready: int = 503, text: str = NOT_READY, dead: float = 0.0) -> Sequence
 
 
 def resumption(away: float) -> Any:
-    """The leader was back after 40 s, sales after so many."""
+    """Return a failover in which the primary recovered after 40 s, and sales after `away` seconds."""
     return failover([*attempts(SALES, away), *attempts(DIRECT, 40.0)])
 
 
 def way_back(away: float) -> Any:
-    """The way to the database was open again after 62 s, sales after so many."""
+    """Return an incident in which the database was reachable after 62 s, and sales resumed after `away` seconds."""
     return failover(attempts(SALES, away))
 
 

@@ -19,12 +19,12 @@ from support.tests.controls.control import Control, Later, thing
 
 
 def tried(status: int, **told: object) -> InvalidRequests:
-    """Something that was tried once, and answered so."""
+    """Return one invalid request whose response has this status, and the keyword arguments as its JSON body."""
     return InvalidRequests("Trying it", [InvalidRequest("it", HttpResponse("POST", "/x", status, json.dumps(told)))])
 
 
 def refusal(reason: RejectionReason) -> Control:
-    """A refusal as it must be; broken: it is done, or refused for another reason."""
+    """Return a control that fails if the request succeeds, or is rejected without the expected reason."""
     return thing(tried(reason.status, **reason.told), tried(reason.status if reason.told else 201))
 
 

@@ -34,7 +34,7 @@ def rollout(reason: str, pods: Sequence[Pod], serving: Sequence[Pod] = ()) -> Ro
 
 
 def instance(version: str) -> Any:
-    """An instance that tells this version."""
+    """Return a fake client of a pod whose health endpoint reports this version."""
     return fake(send=lambda *_, **__: HttpResponse("GET", "/health/", 200, f'{{"version": "{version}"}}'))
 
 
@@ -47,12 +47,12 @@ RELEASED: dict[str, Any] = {
 
 
 def looked(well: Rollout, broken: Rollout, **beside: Any) -> Control:
-    """A control of a release by looks at it."""
+    """Return a control that replaces the observed state of a rollout."""
     return Control("rollout.look_at", lambda: well, lambda: broken, (STORY,), beside)
 
 
 def long_requests(last: HttpResponse) -> LongRequests:
-    """Long requests at one instance, the last of which ended so."""
+    """Return two long requests to one pod. The second got the response `last`."""
     made = LongRequests(fake(), fake(pieces=[None] * 20), [POD])
     made.answers = {POD.name: [LONG, last]}
     return made
@@ -74,7 +74,7 @@ def back(restarts: int) -> list[Pod]:
 
 
 def looks(away: float) -> Any:
-    """Customers of the hanging instance got nothing for a minute, those of the other one for so many seconds."""
+    """Return reads that failed for a minute on the hung pod, and for `away` seconds on the other pod."""
     found = [*attempts(f"{LOOKS}-0", 60.0), *attempts(f"{LOOKS}-1", away)]
     made = customers(found, instances=[POD.name, OTHER.name])
     made.leading = f"{LOOKS}-0"

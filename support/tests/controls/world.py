@@ -1,4 +1,4 @@
-"""The world of a control: recorded things and parts of the shop as the control wants them, everything else a dummy."""
+"""A fake `World` for the controls. It holds the values that a control provides, and mocks for everything else."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from support.tests.fakes.shop_profile import SHOP
 
 _FOLDERS = "autoscaler calls checks configuration failover journeys quota scenario stores web workloads"
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
-# Of several with one name the first is meant that has what is asked for: that of a component before that of a system.
+# If several share a name, the first that has the wanted attribute is used. The library comes before the examples.
 _MODULES = [
     (name, ".".join(file.relative_to(project_dir() / "support").with_suffix("").parts))
     for folder in (*(f"holdfast/{name}" for name in _FOLDERS.split()), "holdfast_examples/*/binding")
@@ -48,26 +48,26 @@ _SHORT_S = 0.05  # for every wait: a fake does not change by itself
 
 
 class ControlThings:
-    """What steps have recorded; a kind that no control gives is a dummy."""
+    """The objects that steps have recorded, by type."""
 
     def __init__(self) -> None:
         self.known: dict[type, Any] = {}
 
     def get(self, kind: type, _: str = "") -> Any:
-        """The thing of that kind."""
+        """Return the recorded object of this type, or a mock if the control provides none."""
         real = {"comeback": Comeback(MagicMock(suite=MagicMock(limits=Limits())))} if kind is Injector else {}
         return self.known.setdefault(kind, MagicMock(name=kind.__name__, **real))
 
     def latest(self, kind: type) -> Any:
-        """The thing of that kind or of one derived from it."""
+        """Return a recorded instance of this type or of a subclass, or else a mock."""
         return next((thing for thing in self.known.values() if isinstance(thing, kind)), None) or self.get(kind)
 
     def find(self, kind: type) -> Any:
-        """The thing of that kind, None when no control gives one."""
+        """Return the recorded object of this type, or None."""
         return self.known.get(kind)
 
     def put(self, thing: object, _: str = "") -> None:
-        """Keeps a thing."""
+        """Record an object under its type."""
         self.known[type(thing)] = thing
 
 
@@ -98,7 +98,7 @@ class ControlWorld:
         self._patches: list[Any] = []
 
     def _make_store(self, dummy: Any, kind: type, entry: Any) -> None:
-        """What a store judges is real; what it sees is up to the control."""
+        """Give the mock `dummy` the real assertions of the store class `kind`. Its observations stay mocked."""
         dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
         dummy.holding = entry.least
         dummy.checkers, dummy.read_places = EXACTLY_ONCE, lambda _: ()
@@ -108,10 +108,14 @@ class ControlWorld:
     def the(self, kind: type, name: str = "") -> Any:
         """The store of this name, or of this kind; any other part is a dummy."""
         stores = {"database": self.installation.database, "cache": self.installation.cache}
-        return stores.get(name, MagicMock()) if name else next(one for one in stores.values() if isinstance(one, kind))
+        return (
+            stores.get(name, MagicMock())
+            if name
+            else next(store for store in stores.values() if isinstance(store, kind))
+        )
 
     def set_up(self, name: str, *, broken: bool) -> None:
-        """The fake of one control, as promised or with its promise broken."""
+        """Install the passing or the failing fakes of the named control."""
         control = CONTROLS[name]
         for thing in control.things:
             self._keep(thing)
@@ -131,7 +135,7 @@ class ControlWorld:
     def eventually(
         self, observe: Callable[[Deadline], Any], matcher: Matcher[Any], _: float, reason: str, **__: Any
     ) -> Any:
-        """The real wait, cut short."""
+        """Call the real `eventually` with a very short timeout."""
         return waiting.eventually(observe, matcher, _SHORT_S, reason, retrying=(ApiError,))
 
     def _keep(self, thing: Any) -> None:
@@ -146,29 +150,30 @@ class ControlWorld:
             self.things.put(thing)
 
     def restore(self) -> None:
-        """Takes every patch away."""
+        """Undo every patch."""
         for each in reversed(self._patches):
             each.stop()
 
     def _place(self, where: str, value: Any) -> None:
+        """Install `value` at `where`: as a recorded object, or in place of a method or of a module's attribute."""
         head, *path, last = where.split(".") if "." in where else [where, where]
         if where == THING:
             self._keep(value)
         elif head in ("installation", "incident"):
-            self._put(getattr(self, head), [*path, last], value)
+            self._stub_method(getattr(self, head), [*path, last], value)
         else:
-            named = (importlib.import_module(whole) for name, whole in _MODULES if name == head)
-            module = next(one for one in named if hasattr(one, last))
+            candidates = (importlib.import_module(import_path) for name, import_path in _MODULES if name == head)
+            module = next(candidate for candidate in candidates if hasattr(candidate, last))
             real = getattr(module, last)
-            fake = _telling(value) if callable(real) else value
+            fake = _stub_returning(value) if callable(real) else value
             self._patches.append(patch.object(module, last, fake))
             self._patches[-1].start()
 
-    def _put(self, holder: Any, path: list[str], value: Any) -> None:
+    def _stub_method(self, holder: Any, path: list[str], value: Any) -> None:
         for part in path[:-1]:
             holder = getattr(holder, part)
-        setattr(holder, path[-1], _telling(value))
+        setattr(holder, path[-1], _stub_returning(value))
 
 
-def _telling(value: Any) -> Callable[..., Any]:
+def _stub_returning(value: Any) -> Callable[..., Any]:
     return lambda *_, **__: value() if isinstance(value, Later) else value

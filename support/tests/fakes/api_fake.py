@@ -1,5 +1,4 @@
-"""An API server in memory, below the real client: it answers questions and writes down every call that would change
-something, as the audit log of a real one does."""
+"""An in-memory API server behind the real client. It serves reads, and records writes like an audit log."""
 
 from __future__ import annotations
 
@@ -19,7 +18,7 @@ _REVIEWS = kind_of("selfsubjectaccessreviews").path(None)
 
 
 class FakeApi:
-    """A transport. `mutating` holds the calls that a real server would have carried out or refused as changes."""
+    """A fake transport for `Cluster`. Writes are recorded in `mutating` and are not applied."""
 
     def __init__(self) -> None:
         self.objects: dict[tuple[str, str], Json] = {}  # path of the list, name
@@ -32,29 +31,29 @@ class FakeApi:
         self.served: set[str] = set()  # further plurals that can be listed while there is no such object
 
     def cluster(self, context: str = "test") -> Cluster:
-        """The real client over this server."""
+        """Return a real client that is connected to this fake."""
         return Cluster(self, context, "https://nowhere.example")
 
     def now(self) -> datetime:
-        """The time."""
+        """Return the API server's current time."""
         return datetime.now(UTC)
 
     def put(self, kind: str, name: str, namespace: str | None = None, **body: Any) -> Json:
-        """An object; keyword arguments are its parts."""
+        """Store an object and return it. Keyword arguments are its top-level fields, such as `spec`."""
         metadata = {"name": name, "uid": f"uid-{name}", "labels": {}, "resourceVersion": "1"} | body.pop("metadata", {})
-        found = self.objects[kind_of(kind).path(namespace), name] = {"metadata": metadata, **body}
-        return found
+        stored = self.objects[kind_of(kind).path(namespace), name] = {"metadata": metadata, **body}
+        return stored
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
-        """The object itself, to be spoilt."""
+        """Return the stored object, not a copy, so that a test can modify it."""
         return self.objects[kind_of(kind).path(namespace), name]
 
     def drop(self, kind: str, name: str, namespace: str | None = None) -> None:
-        """The object is gone."""
+        """Remove an object without recording a call."""
         del self.objects[kind_of(kind).path(namespace), name]
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
-        """One call."""
+        """Record an API request and return the JSON response. Raise the error in `failing` that matches its path."""
         self.calls.append(f"{method} {path}")
         for part, error in self.failing.items():
             if part in path:
@@ -69,23 +68,23 @@ class FakeApi:
         return json.dumps(self._read(path, query)).encode()
 
     def send_raw(self, method: str, path: str, body: bytes | None, within: float) -> tuple[int, bytes]:
-        """A call through the server to a pod."""
+        """Record a request that is proxied to a pod, and respond with an empty 200."""
         self.mutating.append(f"{method} {path}")
         return 200, b""
 
-    def _allowed(self, asked: Mapping[str, str]) -> bool:
-        self.reviews.append(asked)
-        part = f"/{asked['subresource']}" if asked.get("subresource") else ""
-        return self.trusted and (asked["verb"], asked["resource"] + part) not in self.forbidden
+    def _allowed(self, attributes: Mapping[str, str]) -> bool:
+        self.reviews.append(attributes)
+        subresource = f"/{attributes['subresource']}" if attributes.get("subresource") else ""
+        return self.trusted and (attributes["verb"], attributes["resource"] + subresource) not in self.forbidden
 
     def _read(self, path: str, query: Mapping[str, Any]) -> Json:
         listing, _, name = path.rpartition("/")
         if (listing, name) in self.objects:
             return self.objects[listing, name]
         if any(path.endswith(f"/{plural}") for plural in self._plurals()):
-            found = [body for (where, _), body in self.objects.items() if where == path]
-            wanted = str(query.get("labelSelector") or "")
-            return {"items": [body for body in found if selected(body["metadata"]["labels"], wanted)]}
+            bodies = [body for (list_path, _), body in self.objects.items() if list_path == path]
+            selector = str(query.get("labelSelector") or "")
+            return {"items": [body for body in bodies if selected(body["metadata"]["labels"], selector)]}
         raise error_for(404, "NotFound", path)
 
     def _plurals(self) -> set[str]:
@@ -95,14 +94,14 @@ class FakeApi:
 
 
 def selected(labels: Mapping[str, str], selector: str) -> bool:
-    """Whether a real server would find an object with these labels by a selector in any of kubectl's forms."""
+    """Return whether the labels match a label selector in any of kubectl's forms."""
     terms = re.split(r",(?![^(]*\))", selector)
-    return all(_fits(labels, term.strip()) for term in terms if term.strip())
+    return all(_matches_term(labels, term.strip()) for term in terms if term.strip())
 
 
-def _fits(labels: Mapping[str, str], term: str) -> bool:
-    if found := re.fullmatch(r"(\S+)\s+(in|notin)\s*\((.*)\)", term):
-        return (labels.get(found[1]) in [value.strip() for value in found[3].split(",")]) is (found[2] == "in")
-    if found := re.fullmatch(r"([^=!\s]+)\s*(==?|!=)\s*(\S*)", term):
-        return (labels.get(found[1]) == found[3]) is (found[2] != "!=")
+def _matches_term(labels: Mapping[str, str], term: str) -> bool:
+    if match := re.fullmatch(r"(\S+)\s+(in|notin)\s*\((.*)\)", term):
+        return (labels.get(match[1]) in [value.strip() for value in match[3].split(",")]) is (match[2] == "in")
+    if match := re.fullmatch(r"([^=!\s]+)\s*(==?|!=)\s*(\S*)", term):
+        return (labels.get(match[1]) == match[3]) is (match[2] != "!=")
     return term[1:].strip() not in labels if term.startswith("!") else term in labels

@@ -33,17 +33,18 @@ class Issued:
         return self.certificate.public_bytes(Encoding.PEM).decode()
 
     def context(self, *chain: Issued) -> ssl.SSLContext:
-        """For a server that shows it, followed by these."""
+        """Return a server's TLS context that presents this certificate, followed by `chain`."""
         key = self.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
-        return serving({"certificate": "".join(one.pem for one in (self, *chain)), "key": key})
+        return serving({"certificate": "".join(issued.pem for issued in (self, *chain)), "key": key})
 
 
 def issue(
     name: str, by: Issued | None = None, names: Sequence[str] = (), days: float = 90, since: float = -400
 ) -> Issued:
-    """Valid from `since` until `days` days from now; an authority unless it has `names`.
+    """Create a certificate that is signed by `by` or by itself. It is a CA unless it has alternative `names`.
 
-    It has no key identifiers, which strict X.509 demands and neither kubectl nor a browser does.
+    It is valid from `since` until `days` days from now. It has no key identifiers, which strict X.509 requires but
+    kubectl and browsers do not.
     """
     key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
@@ -56,21 +57,21 @@ def issue(
         now + timedelta(days=days),
     ).add_extension(x509.BasicConstraints(ca=not names, path_length=None), critical=True)
     if names:
-        listed = [x509.IPAddress(ip_address(one)) if one[-1].isdigit() else x509.DNSName(one) for one in names]
+        listed = [x509.IPAddress(ip_address(host)) if host[-1].isdigit() else x509.DNSName(host) for host in names]
         builder = builder.add_extension(x509.SubjectAlternativeName(listed), critical=False)
     return Issued(builder.sign(by.key if by else key, hashes.SHA256()), key)
 
 
 @contextmanager
 def served(handler: type[BaseHTTPRequestHandler], tls: ssl.SSLContext | None, host: str = "127.0.0.1") -> Iterator[int]:
-    """The port of a server that lives until the block ends."""
+    """Run an HTTP or HTTPS server for the duration of the block, and yield its port."""
 
     class Server(ThreadingHTTPServer):
         address_family = AF_INET6 if ":" in host else AF_INET
         request_queue_size = 200
 
         def handle_error(self, *_: object) -> None:
-            """A client that hangs up is no news."""
+            """Ignore errors, because clients are expected to disconnect."""
 
     with Server((host, 0), handler) as server:
         if tls:

@@ -1,4 +1,4 @@
-"""A cluster in memory for the tests of faults: objects, commands that are written down, rights."""
+"""An in-memory cluster for testing faults. It stores objects, records commands and simulates RBAC."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PARTS = {
 
 @dataclass
 class Sweep(NothingToRevert):
-    """A fault that names nobody: it may hit everything in a namespace, and takes the instance db-0 away."""
+    """A fault that targets a whole namespace rather than named pods. Injecting it deletes the pod db-0."""
 
     namespace: str
     kind: str = "sweep"
@@ -47,17 +47,17 @@ class Sweep(NothingToRevert):
 
 
 class FakeCluster:
-    """Answers like the client; `mutations` counts what would have changed something."""
+    """An in-memory replacement for `Cluster` that records every write in `mutations`."""
 
     def __init__(self) -> None:
         self.context = "test"
         self.travel_s = 0.0
         self.mutations: list[str] = []
-        self.notices: list[int | None] = []  # seconds of notice of each deletion
+        self.notices: list[int | None] = []  # the grace period of each deletion, in seconds
         self.commands: list[tuple[str, Sequence[str]]] = []
         self.objects: dict[tuple[str, str | None, str], Json] = {}
         self.forbidden: set[tuple[str, str]] = set()
-        self.kept: dict[str, int] = {}  # pods that are not given to maintenance, and with which status
+        self.kept: dict[str, int] = {}  # pod -> the HTTP status with which its eviction is rejected
         self.synced: set[str] = set()  # objects that are put back right after each patch, as by GitOps
         self.answer: Callable[[str, Sequence[str]], ExecResult] = lambda pod, command: ExecResult("", "", 0)
         self.denying: dict[str, ApiError] = {}  # verb -> the answer to its dry run
@@ -67,7 +67,7 @@ class FakeCluster:
         return cast(Cluster, self)
 
     def dry(self) -> Any:
-        """It reads this cluster, and a change does nothing but raise what is in `denying`."""
+        """Return a dry-run client. Its writes change nothing, but raise the errors in `denying`."""
 
         def call(verb: str, *_: object, **__: object) -> None:
             if verb in self.denying:
@@ -77,7 +77,7 @@ class FakeCluster:
         return SimpleNamespace(get=self.get, allowed=self.allowed, **changes)
 
     def now(self) -> datetime:
-        """The time."""
+        """Return the API server's current time."""
         return datetime.now(UTC)
 
     def put(self, kind: str, body: Json, namespace: str | None = None) -> None:
@@ -95,8 +95,8 @@ class FakeCluster:
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> list[Json]:
         return [
             copy.deepcopy(body)
-            for (of, where, _), body in self.objects.items()
-            if of == kind and where == namespace and selected(body["metadata"]["labels"], labels)
+            for (object_kind, object_namespace, _), body in self.objects.items()
+            if object_kind == kind and object_namespace == namespace and selected(body["metadata"]["labels"], labels)
         ]
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
@@ -108,12 +108,12 @@ class FakeCluster:
 
     def patch(self, kind: str, name: str, body: Any, namespace: str | None = None, **_: Any) -> Json:
         self.mutations.append(f"patch {kind}")
-        found = self.get(kind, name, namespace)
+        current = self.get(kind, name, namespace)
         if isinstance(body, list):  # a JSON patch that replaces one part of the description
             body = {"spec": {body[0]["path"].rpartition("/")[2]: body[0]["value"]}}
-        changed = {part: found.get(part, {}) | body.get(part, {}) for part in ("metadata", "spec", "status", "data")}
-        self.put(kind, found if name in self.synced else found | changed, namespace)
-        return copy.deepcopy(found | changed)
+        changed = {part: current.get(part, {}) | body.get(part, {}) for part in ("metadata", "spec", "status", "data")}
+        self.put(kind, current if name in self.synced else current | changed, namespace)
+        return copy.deepcopy(current | changed)
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
         self.mutations.append(f"delete {kind} {name}")
@@ -159,14 +159,14 @@ def waiting_pod(name: str, labels: Json, container: Json, reason: str = "ImagePu
 
 
 def machine(name: str, *, control_plane: bool = False, ready: bool = True) -> Json:
-    """A machine of the cluster."""
+    """Return a Node object."""
     labels = {"node-role.kubernetes.io/control-plane": ""} if control_plane else {}
     status = {"conditions": [{"type": "Ready", "status": "True" if ready else "False"}]}
     return {"metadata": {"name": name, "labels": labels}, "status": status}
 
 
 def shop() -> FakeCluster:
-    """A healthy system in a namespace that has agreed to faults, on three machines."""
+    """Return a three-node cluster with three ready database pods in the namespace `shop`, which allows faults."""
     cluster = FakeCluster()
     cluster.put("namespaces", {"metadata": {"name": "kube-system"}})
     cluster.put("namespaces", {"metadata": {"name": "shop", "labels": {"holdfast.dev/faults": "allowed"}}})

@@ -29,11 +29,11 @@ class _Selector(selectors.DefaultSelector):
         return ready
 
 
-def run(story: Coroutine[Any, Any, T]) -> T:
-    """Like `asyncio.run`, for a client and a server in one loop. `time.monotonic` tells its time meanwhile."""
+def run(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Like `asyncio.run`, but `time.monotonic` advances only while the loop is idle. Run client and server in it."""
     selector = _Selector()
     with (
         patch.object(time, "monotonic", lambda: selector.now),
         asyncio.Runner(loop_factory=lambda: asyncio.SelectorEventLoop(selector)) as runner,
     ):
-        return runner.run(story)
+        return runner.run(coroutine)

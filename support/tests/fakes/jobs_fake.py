@@ -16,7 +16,7 @@ BUDGET = ApiError(429, "TooManyRequests", "Cannot evict pod", {"DisruptionBudget
 
 
 class WithJobs(FakeCluster):
-    """An agent does what it is told, unless the test has other `words` for it."""
+    """A fake cluster that runs node agents as Jobs. Their commands succeed unless `words` holds another response."""
 
     def __init__(self) -> None:
         self._one_at_a_time = threading.RLock()
@@ -30,12 +30,15 @@ class WithJobs(FakeCluster):
         self.denied: set[str] = set()  # rights, as they are printed
 
     def plans(self) -> dict[str, Json]:
-        """Pod -> what the agents were told of it."""
-        return {pod: own for job in self.jobs.values() for pod, own in plan_of(job).get("pods", {}).items()}
+        """Return the fault plan that the node agents were given for each pod."""
+        plans: dict[str, Json] = {}
+        for job in self.jobs.values():
+            plans.update(plan_of(job).get("pods", {}))
+        return plans
 
     def evicted(self) -> list[str]:
-        """One for each request."""
-        return [one.removeprefix("evict ") for one in self.mutations if one.startswith("evict ")]
+        """Return the pod name of each eviction request, including rejected ones."""
+        return [mutation.removeprefix("evict ") for mutation in self.mutations if mutation.startswith("evict ")]
 
     def put(self, kind: str, body: Json, namespace: str | None = None) -> None:
         with self._one_at_a_time:
@@ -52,13 +55,13 @@ class WithJobs(FakeCluster):
             name = body["metadata"]["name"]
             self.jobs[name] = body
             metadata = {"name": name, "labels": body["spec"]["template"]["metadata"]["labels"]}
-            own = {"name": body["spec"]["template"]["spec"]["containers"][0]["name"], "state": {"running": {}}}
-            status = {"containerStatuses": [own]}
-            refusal = {"metadata": {"name": name}, "message": "Error creating: violates PodSecurity"}
-            made = (
-                ("pods", {"metadata": metadata, "spec": {}, "status": status}) if self.admits else ("events", refusal)
-            )
-            self.put(*made, NAMESPACE)
+            container = {"name": body["spec"]["template"]["spec"]["containers"][0]["name"], "state": {"running": {}}}
+            status = {"containerStatuses": [container]}
+            if self.admits:
+                self.put("pods", {"metadata": metadata, "spec": {}, "status": status}, NAMESPACE)
+            else:
+                event = {"metadata": {"name": name}, "message": "Error creating: violates PodSecurity"}
+                self.put("events", event, NAMESPACE)
         return super().create(kind, body, namespace)
 
     def apply(self, body: Json, namespace: str | None = None) -> None:
@@ -71,7 +74,7 @@ class WithJobs(FakeCluster):
         if body["metadata"].get("resourceVersion") not in (None, node["metadata"]["resourceVersion"]):
             raise Conflict(409, "Conflict", name)
         self.mutations.append("patch nodes")
-        self.put(kind, _merged(node, body))
+        self.put(kind, _merge_patch(node, body))
         return self.get(kind, name)
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
@@ -84,11 +87,11 @@ class WithJobs(FakeCluster):
     def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:
         if pod not in self.jobs:
             return super().exec(namespace, pod, command)
-        self.mutations.append(word := command[-1])
-        usual = {"proofs": dict.fromkeys(plan_of(self.jobs[pod])["pods"], "seen"), "left": []}
-        if isinstance(answer := self.words.get(word, usual), ApiError):
-            raise answer
-        return ExecResult(json.dumps(answer), "", 0)
+        self.mutations.append(action := command[-1])
+        success = {"proofs": dict.fromkeys(plan_of(self.jobs[pod])["pods"], "seen"), "left": []}
+        if isinstance(response := self.words.get(action, success), ApiError):
+            raise response
+        return ExecResult(json.dumps(response), "", 0)
 
     def evict(self, pod: str, namespace: str, uid: str = "") -> None:
         self.mutations.append(f"evict {pod}")
@@ -102,14 +105,20 @@ class WithJobs(FakeCluster):
     def allowed(
         self, verb: str, kind: str, namespace: str | None = None, subresource: str = "", name: str = ""
     ) -> bool:
-        right = f"{verb} {kind}{'/' * bool(subresource)}{subresource}{f' in {namespace}' * bool(namespace)}"
-        return right not in self.denied and not (self.denied and verb == "*")
+        permission = f"{verb} {kind}"
+        if subresource:
+            permission += f"/{subresource}"
+        if namespace:
+            permission += f" in {namespace}"
+        return permission not in self.denied and not (self.denied and verb == "*")
 
 
 def plan_of(job: Json) -> Json:
     return dict(json.loads(job["spec"]["template"]["spec"]["containers"][0]["command"][-1]))
 
 
-def _merged(body: Json, patch: Json) -> Json:
-    changed = {key: _merged(body.get(key, {}), new) if isinstance(new, dict) else new for key, new in patch.items()}
+def _merge_patch(body: Json, patch: Json) -> Json:
+    changed = {
+        key: _merge_patch(body.get(key, {}), new) if isinstance(new, dict) else new for key, new in patch.items()
+    }
     return {key: value for key, value in (body | changed).items() if value is not None}

@@ -20,12 +20,14 @@ from holdfast.observer.agent.runs import Runs
 from holdfast.observer.agent.server import AgentServer
 from support.tests.fakes.small_api import SmallApi, _Handler
 
-_PIECE = 30_000  # bytes of a frame, as a kubelet copies them
+_FRAME_BYTES = 30_000  # bytes of a frame, as a kubelet copies them
 
 
 @contextmanager
 def real_agent(folder: Path, host: str = "127.0.0.1", token: str = "") -> Iterator[int]:
-    """Serves until the block ends; gives its port. Without a token it needs none."""
+    """Run the observer's agent for the duration of the block, and yield its port. An empty token disables
+    authentication.
+    """
     loop = asyncio.new_event_loop()
     listening = loop.run_until_complete(AgentServer(Runs(folder), "one", token).serve(host, 0))
     thread = threading.Thread(target=loop.run_forever, daemon=True)
@@ -41,7 +43,7 @@ def real_agent(folder: Path, host: str = "127.0.0.1", token: str = "") -> Iterat
 
 @dataclass
 class Ways:
-    """What the API server does with calls for a pod, which is the server at `port`."""
+    """Controls and records how the fake API server reaches the pod at `port`: by proxy or by port-forward."""
 
     port: int
     cluster: Cluster = field(init=False)
@@ -52,7 +54,9 @@ class Ways:
 
 @contextmanager
 def api_before(port: int, folder: Path, token: str = "") -> Iterator[Ways]:
-    """It has one node with one ready agent; any object that is read from it holds the token."""
+    """Run a fake API server in front of the agent at `port`. It lists one ready agent pod, and every response has
+    `token`.
+    """
     server, ways = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), Ways(port)
     api = SmallApi(server, "http")
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
@@ -105,24 +109,24 @@ class _Forwarding(_Handler):
             self._answer(answer.status, json.load(answer))
 
     def _forward(self, port: bytes) -> None:
-        self._frame(b"\0" + port)
-        self._frame(b"\1" + port)
+        self._send_frame(b"\0" + port)
+        self._send_frame(b"\1" + port)
         try:
             pod = socket.create_connection(("127.0.0.1", self._ways.port), self.timeout)
         except OSError as error:
-            self._frame(b"\1" + f"error forwarding port: {error}".encode())
+            self._send_frame(b"\1" + f"error forwarding port: {error}".encode())
             self.rfile.read()
             return
         self._ways.taken.append("forward")
         with pod:
-            inwards = threading.Thread(target=self._inwards, args=(pod,), daemon=True)
+            inwards = threading.Thread(target=self._copy_frames_to_pod, args=(pod,), daemon=True)
             inwards.start()
-            while piece := pod.recv(_PIECE):
-                self._frame(b"\0" + piece)
+            while piece := pod.recv(_FRAME_BYTES):
+                self._send_frame(b"\0" + piece)
             self.wfile.write(b"\x88\x00")  # the end
             inwards.join()
 
-    def _inwards(self, pod: socket.socket) -> None:
+    def _copy_frames_to_pod(self, pod: socket.socket) -> None:
         with contextlib.suppress(OSError, ValueError, struct.error):
             while len(head := self.rfile.read(2)) == 2 and head[0] == 0x82:  # a binary frame
                 size = head[1] & 0x7F
@@ -130,6 +134,6 @@ class _Forwarding(_Handler):
                 mask, data = self.rfile.read(4), self.rfile.read(size)
                 pod.sendall(bytes(byte ^ mask[place % 4] for place, byte in enumerate(data))[1:])
 
-    def _frame(self, data: bytes) -> None:
+    def _send_frame(self, data: bytes) -> None:
         size = bytes([len(data)]) if len(data) < 126 else b"\x7e" + struct.pack(">H", len(data))
         self.wfile.write(b"\x82" + size + data)

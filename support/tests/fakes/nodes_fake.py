@@ -25,19 +25,19 @@ def waiting(reason: str, message: str = "", **more: Any) -> Json:
 
 
 def merged(body: Any, change: Any) -> Any:
-    """As a JSON merge patch."""
+    """Return `body` with the JSON merge patch `change` applied."""
     if not isinstance(change, dict):
         return change
     body = body if isinstance(body, dict) else {}
-    return {
-        key: one
-        for key, one in (body | {k: merged(body.get(k), v) for k, v in change.items()}).items()
-        if one is not None
-    }
+    patched = {key: merged(body.get(key), value) for key, value in change.items()}
+    return {key: value for key, value in (body | patched).items() if value is not None}
 
 
 class Nodes(FakeApi):
-    """`status_of` says how a pod with an image fares on a node; None: none is made."""
+    """A fake API server that applies writes and schedules pods on `count` nodes.
+
+    `status_of(image, node)` returns the status of a new pod, or None if the pod is not to be created.
+    """
 
     def __init__(self, count: int = 3) -> None:
         super().__init__()
@@ -50,17 +50,17 @@ class Nodes(FakeApi):
             self.node(f"n{number:03d}")
 
     def node(self, name: str, labels: Mapping[str, str] | None = None, **body: Any) -> None:
-        """A ready Linux node, unless told otherwise."""
+        """Add a node, which by default is ready and runs Linux."""
         metadata = {"labels": {"kubernetes.io/os": "linux", **(labels or {})}}
         self.put("nodes", name, **{"metadata": metadata, "status": READY, **body})
 
     def put(self, kind: str, name: str, namespace: str | None = None, **body: Any) -> Json:
-        found = super().put(kind, name, namespace, **body)
-        found["metadata"] |= {"namespace": namespace} if namespace else {}
-        return found
+        stored = super().put(kind, name, namespace, **body)
+        stored["metadata"] |= {"namespace": namespace} if namespace else {}
+        return stored
 
     def all(self, kind: str, namespace: str | None = NAMESPACE) -> dict[str, Json]:
-        """By name."""
+        """Return the objects of a kind in a namespace, by name."""
         return {name: body for (where, name), body in self.objects.items() if where == kind_of(kind).path(namespace)}
 
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
@@ -73,13 +73,13 @@ class Nodes(FakeApi):
             return super().send(method, path, query, body, content, within)
         self.calls.append(f"{method} {path}")
         if path in ("/apis", "/api/v1"):
-            resources = [{"name": one, "namespaced": True, "verbs": ["list", "delete"]} for one in _SERVED]
+            resources = [{"name": plural, "namespaced": True, "verbs": ["list", "delete"]} for plural in _SERVED]
             return json.dumps({"groups": [], "resources": resources}).encode()
-        words = path.strip("/").split("/")[2 if path.startswith("/api/") else 3 :]
-        if not words:
+        segments = path.strip("/").split("/")[2 if path.startswith("/api/") else 3 :]
+        if not segments:
             raise error_for(404, "NotFound", path)
-        namespace = words[1] if words[0] == "namespaces" and words[2:] else None
-        kind, name = [*(words[2:] if namespace else words), ""][:2]
+        namespace = segments[1] if segments[0] == "namespaces" and segments[2:] else None
+        kind, name = [*(segments[2:] if namespace else segments), ""][:2]
         verb = "list" if method == "GET" and not name else _VERBS[method]
         if {(verb, kind), (verb, f"{kind}@{namespace}")} & self.forbidden:
             raise error_for(403, "Forbidden", f"cannot {verb} {kind}")
@@ -87,39 +87,47 @@ class Nodes(FakeApi):
             return json.dumps({"items": self._list(kind, namespace, str(query.get("labelSelector") or ""))}).encode()
         if verb != "get":
             self.mutating.append(f"{method} {path}")
-        answer = json.dumps(
-            self._one(verb, kind, name or body["metadata"]["name"], namespace, body, "apply" in content)
+        response = json.dumps(
+            self._handle_object_request(
+                verb, kind, name or body["metadata"]["name"], namespace, body, "apply" in content
+            )
         )
         if verb != "get" and kind in ("daemonsets", "deployments"):
             self.control()
-        return answer.encode()
+        return response.encode()
 
     def _list(self, kind: str, namespace: str | None, labels: str) -> list[Json]:
-        found = [body for (where, _), body in sorted(self.objects.items()) if where.endswith(f"/{kind}")]
-        there = [body for body in found if namespace in (None, body["metadata"].get("namespace"))]
-        return [body for body in there if selected(body["metadata"]["labels"], labels)]
+        of_kind = [body for (list_path, _), body in sorted(self.objects.items()) if list_path.endswith(f"/{kind}")]
+        in_namespace = [body for body in of_kind if namespace in (None, body["metadata"].get("namespace"))]
+        return [body for body in in_namespace if selected(body["metadata"]["labels"], labels)]
 
-    def _one(self, verb: str, kind: str, name: str, namespace: str | None, body: Any, applied: bool) -> Json:
-        found = self.all(kind, namespace).get(name)
-        if verb == "create" and found:
+    def _handle_object_request(
+        self, verb: str, kind: str, name: str, namespace: str | None, body: Any, applied: bool
+    ) -> Json:
+        stored = self.all(kind, namespace).get(name)
+        if verb == "create" and stored:
             raise error_for(409, "AlreadyExists", name)
-        if not found and (verb == "create" or applied) and (not namespace or namespace in self.all("namespaces", None)):
-            found = self.put(kind, name, namespace, metadata={"creationTimestamp": self.now().isoformat()})
-        if not found:
+        if (
+            not stored
+            and (verb == "create" or applied)
+            and (not namespace or namespace in self.all("namespaces", None))
+        ):
+            stored = self.put(kind, name, namespace, metadata={"creationTimestamp": self.now().isoformat()})
+        if not stored:
             raise error_for(404, "NotFound", name)
         if verb == "delete":
             self.drop(kind, name, namespace)
             for key in [key for key in self.objects if kind == "namespaces" and f"/namespaces/{name}/" in key[0]]:
                 del self.objects[key]
         elif verb != "get":
-            version = found["metadata"]["resourceVersion"]
+            version = stored["metadata"]["resourceVersion"]
             if body.get("metadata", {}).get("resourceVersion", version) != version:
                 raise error_for(409, "Conflict", name)
-            found.update(merged(merged(found, body), {"metadata": {"resourceVersion": str(int(version) + 1)}}))
-        return found
+            stored.update(merged(merged(stored, body), {"metadata": {"resourceVersion": str(int(version) + 1)}}))
+        return stored
 
     def control(self) -> None:
-        """Gives each workload its pods, and takes away those of none."""
+        """Create the missing pods of each DaemonSet and Deployment, and delete pods that no workload wants."""
         wanted = {}
         for name, body in (self.all("daemonsets") | self.all("deployments")).items():
             nodes = ["n000"] * body["spec"]["replicas"] if "replicas" in body["spec"] else nodes_of(body)
@@ -132,8 +140,8 @@ class Nodes(FakeApi):
         for (name, node), body in wanted.items():
             spec, labels = body["spec"]["template"]["spec"], body["spec"]["template"]["metadata"]["labels"]
             if (status := self.status_of(spec["containers"][0]["image"], node)) is not None:
-                own = {"metadata": {"labels": labels}, "spec": {**spec, "nodeName": node}, "status": status}
-                self.put("pods", f"{name}-{next(self._numbers)}", NAMESPACE, owner=(name, node), **own)
+                pod_fields = {"metadata": {"labels": labels}, "spec": {**spec, "nodeName": node}, "status": status}
+                self.put("pods", f"{name}-{next(self._numbers)}", NAMESPACE, owner=(name, node), **pod_fields)
                 body["status"] = {"numberReady": 1} if status is READY else body.get("status", {})
 
     def agents(self, image: str = "") -> dict[str, str]:

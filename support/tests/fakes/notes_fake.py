@@ -1,4 +1,4 @@
-"""A website for notes that the observer reaches: it may lose, double or repeat what it was told."""
+"""A fake notes website, as reached through the observer. Tests can make it lose, duplicate or echo notes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PAGE = "<h1>Notes</h1>"
 
 
 class Notes:
-    """Answers as the observer would tell it."""
+    """Replaces the observer's HTTP methods, and responds as the notes website."""
 
     def __init__(self) -> None:
         self.notes: list[str] = []
@@ -26,7 +26,7 @@ class Notes:
     def ask_http(
         self, url: str, *, method: str = "GET", headers: Mapping[str, str], json: Any = None, within: float = 5.0
     ) -> HttpAnswer:
-        """One exchange."""
+        """Record one request and return the website's response."""
         self.asked.append((method, url, headers["Host"]))
         if self.broken(url):
             return _answer(503, "upstream connect error")
@@ -35,14 +35,14 @@ class Notes:
     def ask_http_often(
         self, base: str, calls: Sequence[HttpRequest], at_once: int, within: float = 5.0
     ) -> list[HttpAnswer]:
-        """Several."""
+        """Send the requests one after another, and return their responses."""
         return [
-            self.ask_http(base + one.path, method=one.method, headers=one.headers, json=one.body, within=within)
-            for one in calls
+            self.ask_http(base + call.path, method=call.method, headers=call.headers, json=call.body, within=within)
+            for call in calls
         ]
 
     def refusing(self, places: Collection[tuple[str, int]]) -> set[tuple[str, int]]:
-        """Where of these nobody listens."""
+        """Return the (host, port) pairs among `places` that refuse connections."""
         return self.silent.intersection(places)
 
     def _answer(self, method: str, path: str, body: Any) -> HttpAnswer:
@@ -51,21 +51,21 @@ class Notes:
             self.notes.append(body["key"])
             return _answer(201, json.dumps({"note": {"number": len(self.notes)}}))
         if method == "DELETE":
-            self.notes = [one for one in self.notes if one != name]
+            self.notes = [note for note in self.notes if note != name]
             return _answer(204)
         if path == "/":
             return HttpAnswer(302, {"location": "/start"}, "", 0.01, "")
         if path == "/start":
             return _answer(200, PAGE)
         if path == "/notes":
-            return _answer(200, json.dumps([{"key": one} for one in self.notes]))
+            return _answer(200, json.dumps([{"key": note} for note in self.notes]))
         if path.startswith("/numbers/"):
             number = path.removeprefix("/numbers/")
             return _answer(200 if number.isdigit() and int(number) <= len(self.notes) else 404, "7 of 7")
-        found = [one for one in self.notes if one == name]
-        if not found and not self.echo:
+        matches = [note for note in self.notes if note == name]
+        if not matches and not self.echo:
             return _answer(404, f"no note {name}")
-        return _answer(200, f"{self.echo.format(name)} {found}")
+        return _answer(200, f"{self.echo.format(name)} {matches}")
 
 
 def _answer(status: int, text: str = "") -> HttpAnswer:

@@ -18,7 +18,9 @@ NOBODY = 1  # a port of 127.0.0.1 on which nobody listens
 
 
 def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk, host: str = "127.0.0.1") -> T:
-    """Runs a story with a server that talks as given; the story gets its port."""
+    """Start a TCP server with the connection handler `talk`, run the coroutine `story(port)`, and return
+    its result.
+    """
 
     async def play() -> T:
         async def quietly(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -39,11 +41,13 @@ def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk, host: str
 
 
 def http(status: int, body: object = None, headers: Mapping[str, str] | None = None) -> Talk:
+    """Return a connection handler that sends one HTTP response with a JSON body."""
+
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readuntil(b"\r\n\r\n")
         data = json.dumps(body).encode()
-        told = {"Content-Length": str(len(data)), **(headers or {})}
-        head = "".join(f"{name}: {value}\r\n" for name, value in told.items())
+        all_headers = {"Content-Length": str(len(data)), **(headers or {})}
+        head = "".join(f"{name}: {value}\r\n" for name, value in all_headers.items())
         writer.write(f"HTTP/1.1 {status} OK\r\n{head}\r\n".encode() + data)
         await writer.drain()
 
@@ -51,10 +55,12 @@ def http(status: int, body: object = None, headers: Mapping[str, str] | None = N
 
 
 async def silent(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    """Handle a connection by never responding."""
     await reader.read()  # until the other side gives up
 
 
 async def cut(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    """Handle a connection by sending a truncated HTTP response."""
     await reader.readuntil(b"\r\n\r\n")
     writer.write(b"HTTP/1.1 201 Created\r\nContent-Length: 100\r\n\r\n{")
     await writer.drain()

@@ -12,7 +12,7 @@ from hamcrest import equal_to
 from holdfast.base.waiting import eventually
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root makes PID namespaces everywhere")
-_PLAIN = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"]
+_DROP_CAPABILITIES = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"]
 PYTHON = sys.executable
 
 
@@ -22,10 +22,18 @@ class Container:
         self.init = int(Path(f"/proc/{outer.pid}/task/{outer.pid}/children").read_text())
 
     def exec(self, command):
-        whole = ["nsenter", "--pid", "--mount", "--net", f"--target={self.init}", *_PLAIN, *command]
-        told = subprocess.run(whole, capture_output=True, text=True, timeout=60, check=False)
-        told.returncode = 128 - told.returncode if told.returncode < 0 else told.returncode
-        return told
+        nsenter_command = [
+            "nsenter",
+            "--pid",
+            "--mount",
+            "--net",
+            f"--target={self.init}",
+            *_DROP_CAPABILITIES,
+            *command,
+        ]
+        result = subprocess.run(nsenter_command, capture_output=True, text=True, timeout=60, check=False)
+        result.returncode = 128 - result.returncode if result.returncode < 0 else result.returncode
+        return result
 
     def names(self, pids):
         return [self.exec(["cat", f"/proc/{pid}/comm"]).stdout.strip() for pid in pids]
@@ -49,14 +57,16 @@ open("status", "w").write(str(-code))
 
 @contextlib.contextmanager
 def container(folder, *command):
-    """Runs the command as process 1; it makes the file `ready` in its folder when it has started."""
-    with subprocess.Popen([PYTHON, "-c", _SHIM, *_PLAIN, *command], cwd=folder, stdout=subprocess.PIPE) as outer:
-        outer.stdout.readline()
-        made = Container(outer, folder)
+    """Run the command as PID 1 of a new namespace. It must create the file `ready` in `folder` once it has started."""
+    with subprocess.Popen(
+        [PYTHON, "-c", _SHIM, *_DROP_CAPABILITIES, *command], cwd=folder, stdout=subprocess.PIPE
+    ) as shim:
+        shim.stdout.readline()
+        started = Container(shim, folder)
         try:
             eventually(lambda _: (folder / "ready").exists(), equal_to(True), 30, "the container has started")
-            yield made
+            yield started
         finally:
-            if outer.poll() is None:
+            if shim.poll() is None:
                 with contextlib.suppress(ProcessLookupError):
-                    os.kill(made.init, 9)
+                    os.kill(started.init, 9)

@@ -23,16 +23,16 @@ from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
 from support.tests.patience import HUNG_S
 
 STOCK, PRICE = "stock service", "price service"
-CUT, NOTHING = 0, -1  # in the place of a status: the line was cut, or nothing came in time
+CUT, NOTHING = 0, -1  # returned instead of an HTTP status: the connection was closed, or the request timed out
 _FILES = project_dir() / "support" / "holdfast_examples" / "common" / "images" / "fault-proxy"
-# An address of this process alone, since two of the proxy's ports are fixed: all of 127.0.0.0/8 leads home.
+# Two of the proxy's ports are fixed, so each process uses its own loopback address in 127.0.0.0/8.
 _ADDRESS = ".".join(map(str, (127, os.getpid() >> 16 & 255, os.getpid() >> 8 & 255, os.getpid() & 255)))
 _PORTS = {STOCK: 8001, PRICE: 8002}
 _START_S = 20.0  # for the proxy on a busy machine; it needs less than one
 
 
 class _Service(BaseHTTPRequestHandler):
-    """Answers everything, and remembers nothing but the paths."""
+    """Responds to every GET with 200, and records its path."""
 
     asked: list[str] = []  # noqa: RUF012 - shared on purpose: each request has an instance of its own
 
@@ -44,11 +44,11 @@ class _Service(BaseHTTPRequestHandler):
         self.wfile.write(b"{}")
 
     def log_message(self, *_: object) -> None:
-        """Nothing."""
+        """Suppress the request log."""
 
 
 class ProxyCluster(FakeCluster):
-    """Commands in the proxy's pod are carried out; its log is what HAProxy writes."""
+    """A fake cluster that runs the proxy pod's commands locally, and returns HAProxy's output as the pod's log."""
 
     def __init__(self, environment: dict[str, str], log: Path) -> None:
         super().__init__()
@@ -58,12 +58,12 @@ class ProxyCluster(FakeCluster):
         pod["metadata"]["labels"] = {"app": "proxy"}
         self.put("pods", pod, "shop")
         self.environment, self._log, self.asked = environment, log, _Service.asked
-        self.answer = self._carry_out
+        self.answer = self._run_locally
         self.installation: Any = SimpleNamespace(
             cluster=self, namespace="shop", profile=SimpleNamespace(fault_proxy=FaultProxy(control=9999, routes=_PORTS))
         )
 
-    def _carry_out(self, _: str, command: Sequence[str]) -> ExecResult:
+    def _run_locally(self, _: str, command: Sequence[str]) -> ExecResult:
         done = subprocess.run(
             command, env=self.environment, capture_output=True, text=True, timeout=HUNG_S, check=False
         )
@@ -73,7 +73,7 @@ class ProxyCluster(FakeCluster):
         return self._log.read_text()
 
     def call(self, service: str, path: str = "/", request: str = "r-1", within: float = HUNG_S) -> int:
-        """One call to a service through the proxy; its status, CUT or NOTHING."""
+        """Send a GET to a service through the proxy. Return the HTTP status, `CUT` or `NOTHING`."""
         url = f"http://{_ADDRESS}:{_PORTS[service]}{path}"
         try:
             return httpx.get(url, headers={"x-request-id": request}, timeout=within, trust_env=False).status_code
@@ -85,7 +85,7 @@ class ProxyCluster(FakeCluster):
 
 @contextmanager
 def running_proxy(folder: Path) -> Iterator[ProxyCluster]:
-    """The proxy with both services behind it."""
+    """Run HAProxy in front of the stock and price services, and yield a fake cluster that controls it."""
     with ThreadingHTTPServer((_ADDRESS, 0), _Service) as service:
         threading.Thread(target=service.serve_forever, daemon=True).start()
         target = f"{_ADDRESS}:{service.server_port}"

@@ -22,8 +22,8 @@ _BODIES = [
 ]
 
 
-class _Delivered:
-    """Answers as a cluster would to which just these manifests were applied."""
+class _ManifestCluster:
+    """A read-only fake cluster that contains exactly the shop's manifests."""
 
     def get(self, kind: str, name: str, _: str) -> Any:
         """The workload of that name."""
@@ -33,4 +33,4 @@ class _Delivered:
         raise NotFound(404, "NotFound", name)
 
 
-SHOP = completed(load_profile("jewelry-shop"), _Delivered())  # type: ignore[arg-type]
+SHOP = completed(load_profile("jewelry-shop"), _ManifestCluster())  # type: ignore[arg-type]

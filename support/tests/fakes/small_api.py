@@ -1,4 +1,4 @@
-"""A real server on this machine that speaks as much of the Kubernetes API as signing in and commands need."""
+"""A local HTTP server with enough of the Kubernetes API to test authentication and exec."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ SUCCESS = (3, b'{"status": "Success"}')
 
 
 class SmallApi:
-    """Accepts the headers in `accepts`; strangers are anonymous and may do nothing."""
+    """The server's settings and request log. Only the Authorization headers in `accepts` are allowed."""
 
     def __init__(self, server: ThreadingHTTPServer, scheme: str) -> None:
         self.port = server.server_address[1]
@@ -46,7 +46,7 @@ class SmallApi:
         self.command: Iterable[Frame] = [SUCCESS]  # what a command in a container answers
 
     def write_kubeconfig(self, folder: Path, user: Json, **cluster: Any) -> Path:
-        """With one context, "shop"."""
+        """Write a kubeconfig for this server with the single context "shop", and return its path."""
         file = folder / "kubeconfig"
         body = {
             "current-context": "shop",
@@ -60,9 +60,9 @@ class SmallApi:
 
 @contextmanager
 def small_api(certificate: Path | None = None, clients: Path | None = None) -> Iterator[SmallApi]:
-    """Serves until the block ends; with TLS where a certificate with its key is given.
+    """Run the server for the duration of the block, with TLS if `certificate` (a PEM file with its key) is given.
 
-    `clients`: the only certificate that is accepted of a client, which then needs no token.
+    `clients` is the only client certificate that is accepted. A client that presents it needs no token.
     """
     server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
     api = SmallApi(server, "https" if certificate else "http")
@@ -85,7 +85,7 @@ def small_api(certificate: Path | None = None, clients: Path | None = None) -> I
 
 
 def make_certificate(folder: Path, name: str = "localhost", days: int = 1) -> Path:
-    """A certificate that has signed itself, with its key in the same file."""
+    """Write a self-signed certificate and its key to one PEM file, and return its path."""
     key = ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
     now = datetime.now(UTC)
@@ -142,16 +142,17 @@ class _Handler(BaseHTTPRequestHandler):
         pass
 
     def _welcome(self) -> bool:
+        """Return True if the request may proceed. Otherwise respond with 401, 403 or the next handler in `upsets`."""
         api: SmallApi = self.server.api  # type: ignore[attr-defined]
-        shown = self.headers.get("Authorization", "")
-        api.seen.append(shown)
+        authorization = self.headers.get("Authorization", "")
+        api.seen.append(authorization)
         if api.upsets:
             api.upsets.pop(0)(self)
             return False
-        if shown in api.accepts:
+        if authorization in api.accepts:
             return True
-        status, reason = (401, "Unauthorized") if shown else (403, "Forbidden")
-        message = 'User "system:anonymous" cannot do this' if not shown else "Unauthorized"
+        status, reason = (401, "Unauthorized") if authorization else (403, "Forbidden")
+        message = 'User "system:anonymous" cannot do this' if not authorization else "Unauthorized"
         self._answer(status, {"kind": "Status", "reason": reason, "message": message})
         return False
 
@@ -163,7 +164,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.wfile.write(data)
 
     def _drip(self) -> None:
-        """An answer that goes on for a minute, a byte at a time."""
+        """Send a response one byte at a time, over a minute."""
         self.send_response(200)
         self.send_header("Content-Length", "1200")
         self.end_headers()
@@ -175,7 +176,7 @@ class _Handler(BaseHTTPRequestHandler):
     def _run_command(self) -> None:
         self._upgrade()
         with contextlib.suppress(OSError):  # the caller has hung up
-            self._tell(self.server.api.command)  # type: ignore[attr-defined]
+            self._send_frames(self.server.api.command)  # type: ignore[attr-defined]
 
     def _upgrade(self) -> None:
         key = self.headers["Sec-WebSocket-Key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"  # as RFC 6455 says
@@ -187,7 +188,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.close_connection = True
 
-    def _tell(self, frames: Iterable[Frame]) -> None:
+    def _send_frames(self, frames: Iterable[Frame]) -> None:
         for frame in frames:
             if frame == FOREVER:
                 self.rfile.read(1)

@@ -11,8 +11,15 @@
 #   harmless     it only looks destructive
 
 holdfast/checks/quota/quota.py:
-  operations: .delete
+  operations: .delete, delete
   random name: the pod that it has just tried to create
+  harmless: the title of that clean-up starts with "delete"
+holdfast/journeys/drafting/openapi/drafts.py:
+  operations: ._link_read_and_delete
+  harmless: edits a draft in memory
+holdfast/journeys/drafting/recording/drafts.py:
+  operations: ._link_read_and_delete
+  harmless: edits a draft in memory
 holdfast/checks/victims.py:
   operations: .delete_everything
   fault: deletes every pod of the profile
@@ -300,8 +307,8 @@ holdfast_examples/persys_cloud/binding/workloads/mishaps.py:
   operations: .delete
   random name: records that the scenario has created
 holdfast_examples/persys_cloud/binding/workloads/ordering.py:
-  operations: DELETE, PUT
-  random name: records that the scenario has created
+  operations: DELETE, DELETE, PUT, PUT
+  random name: records that the scenario has created, and a newly drawn id that no workload has
 holdfast_examples/svetu/binding/api.py:
   operations: DELETE, PUT
   caller: the client of the system

@@ -56,7 +56,7 @@ class Job:
             (root / "bin" / name).write_text(text)
             (root / "bin" / name).chmod(0o755)
         (root / "bin/python3").symlink_to(sys.executable)
-        self.values = {f"inputs.{name}": one["default"] for name, one in DEFINITION["inputs"].items()}
+        self.values = {f"inputs.{name}": spec["default"] for name, spec in DEFINITION["inputs"].items()}
         self.values |= {"toJSON(matrix)": matrix, "inputs.working-directory": "shop"}
 
     def fill(self, text: str) -> str:
@@ -97,7 +97,7 @@ def job(tmp_path) -> Job:
     return job
 
 
-def test_a_red_run_ends_with_its_code_and_leaves_its_summary_but_no_secret(job) -> None:
+def test_a_failed_run_keeps_its_exit_code_and_writes_a_summary_without_secrets(job) -> None:
     inputs = {"args": "--tags '@a or $(b)' *\n22", "kubeconfig": KUBECONFIG, "notify": "https://chat.test/h00k"}
     assert (job.run("test", **inputs), job.run("finish")) == ((22, "begun\n"), (0, ""))
     words, variables, kubeconfig = json.loads((job.shop / "seen.json").read_text())
@@ -154,8 +154,8 @@ def test_each_use_has_a_name_of_its_own_and_the_same_in_the_next_run(tmp_path) -
         assert job.given("actions/cache/save", "key").startswith(job.given("actions/cache/restore", "restore-keys"))
         return job.given("actions/upload-artifact", "name"), job.given("actions/cache/restore", "restore-keys")
 
-    one, other, later = (Job(tmp_path / str(n), f'{{"zone": "{zone}"}}') for n, zone in enumerate("aba"))
-    uses = [used(one), used(one), used(other)]
+    first_job, other, later = (Job(tmp_path / str(n), f'{{"zone": "{zone}"}}') for n, zone in enumerate("aba"))
+    uses = [used(first_job), used(first_job), used(other)]
     assert len({name for name, _ in uses}) == 3
     assert sum(key.startswith(prefix) for _, key in uses for _, prefix in uses) == 3
     assert used(later) == uses[0]

@@ -1,4 +1,4 @@
-"""Every sentence of the controls passes over a fake that is well and turns red over one that breaks its promise."""
+"""Every Then step passes against a healthy fake, and fails against one that breaks its promise."""
 
 from __future__ import annotations
 
@@ -39,17 +39,13 @@ def ended(tmp_path_factory: pytest.TempPathFactory) -> dict[tuple[str, str], tup
 
 
 @pytest.mark.parametrize("name", CONTROLS)
-def test_the_sentence_is_green_when_its_promise_is_kept(
-    ended: dict[tuple[str, str], tuple[str, str]], name: str
-) -> None:
+def test_the_step_passes_when_its_promise_is_kept(ended: dict[tuple[str, str], tuple[str, str]], name: str) -> None:
     status, message = ended[name, "well"]
     assert status == "passed", message
 
 
 @pytest.mark.parametrize("name", CONTROLS)
-def test_the_sentence_is_red_when_its_promise_is_broken(
-    ended: dict[tuple[str, str], tuple[str, str]], name: str
-) -> None:
+def test_the_step_fails_when_its_promise_is_broken(ended: dict[tuple[str, str], tuple[str, str]], name: str) -> None:
     status, message = ended[name, "broken"]
     assert status == "failed", f"{status}: {message}"
     assert message.strip()
@@ -61,7 +57,7 @@ def test_every_control_runs_and_their_number_only_grows(ended: dict[tuple[str, s
 
 
 @pytest.mark.process
-def test_every_sentence_has_a_control() -> None:
+def test_every_then_step_has_a_control() -> None:
     """A new Then-sentence comes with a shop over which it turns red."""
     command = [sys.executable, "-m", "behave", "--dry-run", "--no-summary", "-f", CATALOGUE]
     told = forked.run(command, cwd=HOME).stdout

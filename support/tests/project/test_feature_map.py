@@ -32,7 +32,11 @@ def test_the_table_has_every_feature_with_a_topic_and_marks_those_that_break_thi
             told |= {(topic.strip(" `@"), path): bool(mark) for _, path, mark in re.findall(f"{LINK}(†?)", cell)}
     for file, feature in features_of(HOME):
         for topic in TOPICS:
-            if tags := [one.effective_tags for one in feature.walk_scenarios() if topic in one.effective_tags]:
-                there[topic, str(file.relative_to(HOME))] = any(one & {"disruptive", "destructive"} for one in tags)
+            if tags := [
+                scenario.effective_tags for scenario in feature.walk_scenarios() if topic in scenario.effective_tags
+            ]:
+                there[topic, str(file.relative_to(HOME))] = any(
+                    tag_set & {"disruptive", "destructive"} for tag_set in tags
+                )
     assert told == there
-    assert {(topic, path.split("/")[0]) for topic, path in there} >= {(one, s) for one in TOPICS for s in SYSTEMS}
+    assert {(topic, path.split("/")[0]) for topic, path in there} >= {(name, s) for name in TOPICS for s in SYSTEMS}

@@ -91,7 +91,9 @@ def test_what_controllers_count_is_no_harm():
 
 def test_an_autoscaler_may_resize_but_holdfast_may_not_keep_the_field():
     scaled = BEFORE | {"shop/horizontalpodautoscalers/web": HPA}
-    by_controller, by_us = ({"managedFields": owned(one, subresource="scale")} for one in ("controller", "holdfast"))
+    by_controller, by_us = (
+        {"managedFields": owned(manager, subresource="scale")} for manager in ("controller", "holdfast")
+    )
     assert found(WEB, scaled, spec={"replicas": 4}, metadata=by_controller) == []
     assert found(WEB, scaled, metadata=by_us) == [f'{WEB} owners spec.replicas: nothing -> ["holdfast (Update)"]']
 

@@ -110,7 +110,7 @@ def _kinds(files: Files) -> list[Name]:
 
 @cache
 def _imports(path: str, text: str) -> list[Name]:
-    """As paths. Those inside functions and under TYPE_CHECKING count, too."""
+    """Return a file's imports as paths, including those inside functions and under TYPE_CHECKING."""
 
     def below(node: ast.AST) -> Iterator[str]:
         for child in ast.iter_child_nodes(node):
@@ -131,12 +131,12 @@ def _edges(files: Files, folder: str) -> Iterator[tuple[Name, Name]]:
 
 
 def _words(text: str) -> str:
-    """In lower case, with CamelCase, snake_case and hyphens taken apart; PostgreSQL stays one word."""
+    """Return the text in lower case, split at CamelCase, underscores and hyphens. PostgreSQL stays one word."""
     return re.sub(r"[_-]|(?<=[a-z])(?=[A-Z][a-z])", " ", text).lower()
 
 
 def _code(text: str) -> str:
-    """Without comments and docstrings, which may cite a technology as a reason."""
+    """Return the source without comments and docstrings, which may cite a technology as a reason."""
     tree = ast.parse(text)
     for node in ast.walk(tree):
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
@@ -168,19 +168,19 @@ def library_in_the_agent(files: Files) -> Iterator[str]:
 
 
 def impure_verdicts(files: Files) -> Iterator[str]:
-    """They read no clock, file or socket, and draw no random number."""
+    """Yield imports that would let verdict code read a clock, file or socket, or draw a random number."""
     for path, imported in _edges(files, "holdfast/verdicts/"):
         if imported.parts[0] in _IMPURE:
             yield f"{path} imports {imported}"
 
 
 def cycles(files: Files) -> list[str]:
-    """Between modules, so also within a folder."""
+    """Return a description of one import cycle between modules, or an empty list."""
     sources = {**_below(files, "holdfast/"), **_below(files, "holdfast_lab/"), **_bindings(files)}
     modules = {path.removesuffix(".py").removesuffix("/__init__"): path for path in sources}
     graph = {}
     for module, path in modules.items():
-        homes = (str(one if str(one) in modules else one.parent) for one in _imports(path, sources[path]))
+        homes = (str(name if str(name) in modules else name.parent) for name in _imports(path, sources[path]))
         graph[module] = set() if path.startswith(_TEMPLATE) else set(homes) - {module}
     try:
         TopologicalSorter(graph).prepare()
@@ -223,7 +223,7 @@ def foreign_stores(files: Files) -> Iterator[str]:
 
 def beyond_the_seam(files: Files) -> Iterator[str]:
     """A store imports what a plugin could: its own folder, and the public modules that exist where the file runs."""
-    for kind in (one for one in _kinds(files) if len(one.parts) == 3 and one.name not in _BEFORE_THE_SEAM):
+    for kind in (folder for folder in _kinds(files) if len(folder.parts) == 3 and folder.name not in _BEFORE_THE_SEAM):
         for path, imported in _edges(files, f"{kind}/"):
             in_pod, package = path.name in _IN_THE_OBSERVER, imported.parts[0]
             if imported.is_relative_to(kind):  # so the host needs no client, and the observer no library
@@ -253,12 +253,14 @@ def named_examples(files: Files) -> Iterator[str]:
 
 
 def named_stores(files: Files) -> Iterator[str]:
-    """So no file can list the kinds by hand either."""
-    kinds = [one for one in _kinds(files) if one.name != "manifest"]  # that way to restore is no product
+    """Yield each file whose code names a store outside that store's folder, for example in a hard-coded list."""
+    kinds = [kind for kind in _kinds(files) if kind.name != "manifest"]  # that way to restore is no product
     for path, text in _below(files, "holdfast/").items():
         if not path.startswith((_OLD_NAMES, *_MAY_NAME_STORES)):
-            own = {one.name for one in kinds if Name(path).is_relative_to(one)}  # a manager may be a way to restore too
-            foreign = [one.name for one in kinds if one.name not in own and one.name in text.lower()]
+            own_kinds = {
+                kind.name for kind in kinds if Name(path).is_relative_to(kind)
+            }  # a manager may be a way to restore too
+            foreign = [kind.name for kind in kinds if kind.name not in own_kinds and kind.name in text.lower()]
             code = _words(_code(text)) if foreign else ""
             yield from (f"{path} names {name}" for name in foreign if re.search(rf"\b{name}(ql|ctl)?\b", code))
 

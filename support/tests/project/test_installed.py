@@ -65,7 +65,7 @@ Command = Callable[..., tuple[int, str]]
 def programs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     def files() -> dict[Path, float]:
         found = found_in.parent.glob("lib/*/site-packages/holdfast*/**/*")
-        return {one: one.stat().st_mtime for one in found if one.is_file() and one.suffix != ".pyc"}
+        return {path: path.stat().st_mtime for path in found if path.is_file() and path.suffix != ".pyc"}
 
     found_in = shared(tmp_path_factory)
     before = files()
@@ -116,9 +116,9 @@ def test_the_wheel_has_all_that_is_shipped_and_no_tests(programs: Path) -> None:
     assert [name for name in names if "/tests/" in name] == []
     homes = {f"holdfast/shipped/{name}": shipped_dir() / name for name in ("features", "steps")}
     for prefix, home in (homes | {"holdfast_examples": examples_dir()}).items():
-        files = [one.relative_to(home) for one in home.rglob("*") if one.is_file()]
-        wanted = [one for one in files if not {"tests", "__pycache__", "ref_testing.py"} & set(one.parts)]
-        assert {f"{prefix}/{one}" for one in wanted} - names == set()
+        files = [path.relative_to(home) for path in home.rglob("*") if path.is_file()]
+        wanted = [path for path in files if not {"tests", "__pycache__", "ref_testing.py"} & set(path.parts)]
+        assert {f"{prefix}/{path}" for path in wanted} - names == set()
     assert {"holdfast/py.typed", "holdfast/shipped/reports/allurerc.mjs", "holdfast/shipped/.ci/uv"} <= names
 
 
@@ -126,13 +126,13 @@ def test_the_wheel_has_all_that_is_shipped_and_no_tests(programs: Path) -> None:
     ("line", "code", "told"),
     [
         ("--version", ExitCode.OK, "holdfast 0."),
-        ("test --dry-run", ExitCode.OK, "All sentences exist."),
-        ("test --dry-run features/redis", ExitCode.OK, "All sentences exist."),
+        ("test --dry-run", ExitCode.OK, "All steps are defined."),
+        ("test --dry-run features/redis", ExitCode.OK, "All steps are defined."),
         ("catalogue", ExitCode.OK, "WB-101"),
         ("steps database", ExitCode.OK, "e.g. "),
         ("report", ExitCode.NOTHING_RUN, "There are no results"),
-        ("profile check notes --offline", ExitCode.OK, "no mistakes"),
-        ("prove JS-S-08", ExitCode.UNSAFE_TARGET, "Sabotages are for"),
+        ("profile check notes --offline", ExitCode.OK, "is valid"),
+        ("prove JS-S-08", ExitCode.UNSAFE_TARGET, "only sabotages example systems"),
     ],
 )
 def test_commands_work_in_an_empty_folder(run: Command, line: str, code: int, told: str) -> None:
@@ -141,9 +141,9 @@ def test_commands_work_in_an_empty_folder(run: Command, line: str, code: int, to
 
 
 @pytest.mark.parametrize("profile", ["sentinel", "patroni", "cnpg", "notes"])
-def test_the_general_features_need_no_word_of_an_example(run: Command, profile: str) -> None:
+def test_the_general_features_use_no_step_of_an_example(run: Command, profile: str) -> None:
     ended, text = run(f"holdfast test --dry-run --profile {profile}")
-    assert (ended, "All sentences exist." in text) == (ExitCode.OK, True), text[-2000:]
+    assert (ended, "All steps are defined." in text) == (ExitCode.OK, True), text[-2000:]
 
 
 def test_what_a_minimal_profile_lacks_is_skipped_and_refuses_no_run(run: Command, tmp_path: Path) -> None:
@@ -153,7 +153,7 @@ def test_what_a_minimal_profile_lacks_is_skipped_and_refuses_no_run(run: Command
         + "postgres: {orders: {statefulset: db, replicas: 1, service: db, account: {secret: db/password, user: u}}}\n"
     )
     ended, text = run("holdfast test --dry-run")
-    assert (ended, "All sentences exist." in text) == (ExitCode.OK, True), text[-2000:]
+    assert (ended, "All steps are defined." in text) == (ExitCode.OK, True), text[-2000:]
 
 
 def test_the_wheel_uses_the_features_and_steps_of_a_clone(run: Command, tmp_path: Path) -> None:
@@ -170,7 +170,7 @@ def test_the_wheel_uses_the_features_and_steps_of_a_clone(run: Command, tmp_path
     assert run("holdfast catalogue", cwd=clone)[1].count("WB-101") == 1
 
 
-def test_rights_include_those_for_faults(run: Command) -> None:
+def test_rbac_permissions_include_those_for_faults(run: Command) -> None:
     assert "pods/eviction" in run("holdfast rights --profile notes")[1]
 
 
@@ -191,7 +191,7 @@ def test_plain_behave_takes_the_promised_features_beside_the_teams(run: Command,
     features = [line for line in text.splitlines() if line.startswith("Feature:")]
     assert code == ExitCode.OK, text
     assert {"Feature: Our own promises", "Feature: A website under its public address"} <= set(features)
-    assert not [one for one in features if "database" in one or "shop" in one]
+    assert not [title for title in features if "database" in title or "shop" in title]
 
 
 def test_a_path_means_the_teams_folder_if_it_has_one(run: Command, team: Path) -> None:

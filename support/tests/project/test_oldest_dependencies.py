@@ -97,7 +97,7 @@ def test_the_wheel_works_with_its_oldest_dependencies(tmp_path):
     options += ["-k", "not test_every_key_of_a_profile_is_read_by_something"]  # it searches the source tree
     output_of(python, "-m", "pytest", *options, *paths, cwd=workspace)
 
-    assert "All sentences exist." in output_of(venv / "bin/holdfast", "test", "--dry-run", cwd=workspace)
+    assert "All steps are defined." in output_of(venv / "bin/holdfast", "test", "--dry-run", cwd=workspace)
 
 
 if __name__ == "__main__":

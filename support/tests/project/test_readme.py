@@ -122,10 +122,10 @@ def commands() -> Iterator[str]:
         text = file.read_text().partition(profile_reference.MARK)[0].replace("holdfast COMMAND", "")
         code = re.findall(r"`([^`\n]+)`|^    (.+)$|^- run: (.+)$", text, re.MULTILINE)
         for snippet in ("".join(found) for found in code):
-            for one in re.split(r"[|;]", snippet):
+            for shell_command in re.split(r"[|;]", snippet):
                 call = re.fullmatch(
                     r"(?:[A-Z_]+=\S+ )*(?:\.ci/uv run (?:--no-sync |--no-dev )?)?((?:holdfast|behave) .+)",
-                    one.strip(),
+                    shell_command.strip(),
                 )
                 if call:
                     yield call[1]
@@ -155,8 +155,8 @@ def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
     texts = blocks(DOCS / "profiles.md", "yaml") + blocks(DOCS / "faults.md", "yaml")
     shown: list[Mapping[str, Any]] = [yaml.safe_load(text) for text in texts]
     assert shown
-    for one in shown:
-        whole = one if "promises" in one else {**shop, **one}
+    for example in shown:
+        whole = example if "promises" in example else {**shop, **example}
         (tmp_path / "shown.yaml").write_text(yaml.safe_dump(whole))
         load_profile(str(tmp_path / "shown.yaml"))
 
@@ -209,9 +209,9 @@ def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(t
     assert subprocess.check_output([script, "sync"], env=variables, timeout=HUNG_S) == b"sync\n"
 
 
-def test_the_workflow_runs_every_system_with_words_that_the_command_knows() -> None:
+def test_the_workflow_runs_every_system_with_valid_arguments() -> None:
     job = yaml.safe_load((project_dir() / ".github/workflows/acceptance.yml").read_text())["jobs"]["platform"]
-    assert sorted(job["strategy"]["matrix"]["system"]) == sorted(one.name for one in systems.named(systems.ALL))
+    assert sorted(job["strategy"]["matrix"]["system"]) == sorted(system.name for system in systems.named(systems.ALL))
     (choice,) = (step["with"]["args"] for step in job["steps"] if step.get("uses") == "./.github/actions/holdfast")
     on_request, at_night = re.findall(r"(?:&&|\|\|) '([^']+)'", choice)
     for words in (on_request, at_night):

@@ -39,16 +39,19 @@ if hasattr(intents, "ByRemoval"):  # from 92e8eda2 on
     remedies.append(intents.ByRemoval("copies", [("batch/v1/jobs", "restore-1")], derived=True))
 fault = intents.Intent("fault-1", "old", "freeze", "pod db-0", "running", 45, remedies)
 
-commands = next(one for one in cli._parser()._actions if isinstance(one, argparse._SubParsersAction)).choices
+commands = next(action for action in cli._parser()._actions if isinstance(action, argparse._SubParsersAction)).choices
 lines = []
 for command, parser in commands.items():
     words = {
-        one: [str(next(iter(one.choices or ["https://x" if one.dest == "notify" else 1])))] * (one.nargs != 0)
-        for one in parser._actions
-        if one.dest != "help"
+        action: [str(next(iter(action.choices or ["https://x" if action.dest == "notify" else 1])))]
+        * (action.nargs != 0)
+        for action in parser._actions
+        if action.dest != "help"
     }
-    needed = [word for one, value in words.items() if one.required for word in (*one.option_strings[:1], *value)]
-    options = [[name, *value] for one, value in words.items() for name in one.option_strings]
+    needed = [
+        word for action, value in words.items() if action.required for word in (*action.option_strings[:1], *value)
+    ]
+    options = [[name, *value] for action, value in words.items() for name in action.option_strings]
     lines += [[command, *needed, *option] for option in ([], *options)]
 
 files = [*Path("support").glob("**/profiles/*.yaml"), *Path("support/reference/setups").glob("*/profile.yaml")]

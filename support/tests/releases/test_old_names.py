@@ -34,7 +34,11 @@ def test_an_old_tag_is_todays_need_and_selects_both_spellings(tmp_path: Path) ->
     written = read(file).scenarios[0].effective_tags
     assert [tag.name for tag in tags.needs(written)] == ["needs.network_policies", "needs.own.jobs"]
     chosen = selection.settings_of(["--tags", "@needs.fences"]).tag_expression
-    assert [chosen.check(one) for one in (written, {"needs.network_policies"}, {"smoke"})] == [True, True, False]
+    assert [chosen.check(tag_set) for tag_set in (written, {"needs.network_policies"}, {"smoke"})] == [
+        True,
+        True,
+        False,
+    ]
 
 
 def test_a_retired_promise_says_why_it_selects_nothing() -> None:
@@ -43,7 +47,7 @@ def test_a_retired_promise_says_why_it_selects_nothing() -> None:
 
 
 @pytest.mark.parametrize("line", ["", ":12"])
-def test_a_moved_feature_is_told_with_its_new_place(line: str) -> None:
+def test_a_moved_feature_is_reported_with_its_new_path(line: str) -> None:
     with pytest.raises(Refusal, match=r"moved to features/jewelry-shop/selling/sign_in\.feature"):
         selection.refuse_mistakes([f"features/jewelry-shop/sign_in.feature{line}"])
 
@@ -51,7 +55,7 @@ def test_a_moved_feature_is_told_with_its_new_place(line: str) -> None:
 def test_the_new_places_exist(first: Path) -> None:
     old = {str(file.relative_to(first)) for file in first.glob("features/*/*.feature")}
     assert old - set(table("features")) == {"features/jewelry-shop/verdict_and_diagnosis.feature"}  # retired
-    assert all((CHECKOUT / one).is_file() for new in table("features").values() for one in new.split(" and "))
+    assert all((CHECKOUT / path).is_file() for new in table("features").values() for path in new.split(" and "))
 
 
 def test_no_feature_has_moved_since_15a9604(old: Path) -> None:

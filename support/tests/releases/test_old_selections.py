@@ -30,7 +30,7 @@ GATES |= {"postgres.fail_over", "redis.fail_over", "postgres.restore"}
 
 def general(root: Path) -> list[Any]:
     files = [file for kind in ("postgres", "redis", "web") for file in sorted(root.glob(f"features/{kind}/*.feature"))]
-    return [one for file in files for one in read(file).walk_scenarios()]
+    return [scenario for file in files for scenario in read(file).walk_scenarios()]
 
 
 @pytest.fixture(scope="module")
@@ -47,28 +47,34 @@ def select() -> Any:
         config = copy.copy(usual)
         config.name, config.tags = list(names), [tags]
         choose_as_reported(spelt_out(config) if tags else config, ())
-        some = [copy.copy(one) for one in today if one.should_run_with_name_select(config)]
-        for one in some:
-            one.mark_skipped = lambda one=one: setattr(one, "should_skip", True)  # behave's changes the shared steps
+        some = [copy.copy(scenario) for scenario in today if scenario.should_run_with_name_select(config)]
+        for scenario in some:
+            scenario.mark_skipped = lambda scenario=scenario: setattr(
+                scenario, "should_skip", True
+            )  # behave's changes the shared steps
         shared_faults.divide([SimpleNamespace(walk_scenarios=lambda: some)], config)
         return [
-            one for one in some if is_chosen(one, config) and not {f"needs.{g}" for g in GATES} & one.effective_tags
+            scenario
+            for scenario in some
+            if is_chosen(scenario, config) and not {f"needs.{g}" for g in GATES} & scenario.effective_tags
         ]
 
     return chosen
 
 
 def steps(scenarios: list[Any], kind: str) -> set[str]:
-    return {step.name.replace("up to ", "") for one in scenarios for step in one.steps if step.step_type == kind}
+    return {
+        step.name.replace("up to ", "") for scenario in scenarios for step in scenario.steps if step.step_type == kind
+    }
 
 
 def faults(scenarios: list[Any]) -> set[str]:
-    return steps([one for one in scenarios if harm_of(one.effective_tags)], "when")
+    return steps([scenario for scenario in scenarios if harm_of(scenario.effective_tags)], "when")
 
 
 def checks(scenarios: list[Any]) -> set[str]:
     """But for that of full strength, which follows every fault."""
-    return {one for one in steps(scenarios, "then") if "is complete again" not in one}
+    return {step for step in steps(scenarios, "then") if "is complete again" not in step}
 
 
 def title(scenario: Any) -> str:
@@ -77,7 +83,7 @@ def title(scenario: Any) -> str:
 
 def fragments(scenarios: list[Any]) -> set[str]:
     """Every run of whole words of their names."""
-    split = [title(one).split() for one in scenarios]
+    split = [title(scenario).split() for scenario in scenarios]
     return {" ".join(words[begin:end]) for words in split for begin, end in combinations(range(len(words) + 1), 2)}
 
 
@@ -87,36 +93,36 @@ def test_the_table_has_the_names_of_that_release(then: list[Any]) -> None:
 
 def test_a_whole_name_does_and_checks_what_it_did(then: list[Any], select: Any) -> None:
     for name in {*map(title, then)}:
-        before, now = [one for one in then if name in one.name], select(re.escape(name))
+        before, now = [scenario for scenario in then if name in scenario.name], select(re.escape(name))
         assert steps(now, "when") == steps(before, "when"), name
         assert checks(now) >= checks(before), name
 
 
 def test_every_fragment_of_a_name_has_the_same_faults_and_loses_no_check(then: list[Any], select: Any) -> None:
-    for name in fragments([one for one in then if harm_of(one.effective_tags)]):
-        before = [one for one in then if name in title(one) and "nightly" not in one.effective_tags]
+    for name in fragments([scenario for scenario in then if harm_of(scenario.effective_tags)]):
+        before = [scenario for scenario in then if name in title(scenario) and "nightly" not in scenario.effective_tags]
         now = select(name)
         assert faults(now) == faults(before), name
         assert checks(now) >= checks(before), name
 
 
 def test_a_name_that_says_nothing_is_lost_never_runs_without_the_read_back(then: Any, select: Any) -> None:
-    for scenario in (one for one in select() if "nothing is lost" in one.name):
+    for scenario in (candidate for candidate in select() if "nothing is lost" in candidate.name):
         for name in fragments([scenario]):
-            found = [one for one in select(name) if one.name == scenario.name]
-            assert found or any(name in title(one) for one in then), name
-            assert all(any(READ_BACK in step for step in steps([one], "then")) for one in found), name
+            found = [candidate for candidate in select(name) if candidate.name == scenario.name]
+            assert found or any(name in title(candidate) for candidate in then), name
+            assert all(any(READ_BACK in step for step in steps([candidate], "then")) for candidate in found), name
 
 
 def test_no_old_tag_and_no_exclusion_of_one_gains_a_fault(then: list[Any], select: Any) -> None:
     """RD-109 is the exception: it runs wherever `@critical` or `@destructive` does."""
-    tags = {tag for one in then for tag in one.effective_tags} - {"nightly"}
+    tags = {tag for scenario in then for tag in scenario.effective_tags} - {"nightly"}
     ids = sorted(tag for tag in tags if tag.startswith(("PG-", "RD-")))
-    pairs = (f"not @{one} and not @{other}" for one, other in combinations(ids, 2) if one[:2] == other[:2])
+    pairs = (f"not @{first} and not @{other}" for first, other in combinations(ids, 2) if first[:2] == other[:2])
     for selection in (*pairs, *(f"{word}@{tag}" for tag in tags for word in ("", "not "))):
         expression = make_tag_expression([selection, "not @nightly"])
-        before = [one for one in then if expression.check(one.effective_tags)]
-        now = [one for one in select(tags=selection) if "RD-109" not in one.tags]
+        before = [scenario for scenario in then if expression.check(scenario.effective_tags)]
+        now = [scenario for scenario in select(tags=selection) if "RD-109" not in scenario.tags]
         assert faults(now) <= faults(before), selection
 
 
@@ -133,7 +139,7 @@ def test_no_old_tag_and_no_exclusion_of_one_gains_a_fault(then: list[Any], selec
         (["killed"], "@RD-109", 1),
     ],
 )
-def test_an_outage_is_left_out_only_with_a_word(
+def test_an_outage_is_never_left_out_silently(
     select: Any, capsys: pytest.CaptureFixture[str], names: list[str], tags: str, outages: int
 ) -> None:
     assert len(steps(select(*names, tags=tags), "when") & OUTAGES) == outages
@@ -141,13 +147,16 @@ def test_an_outage_is_left_out_only_with_a_word(
 
 
 @pytest.mark.parametrize(("name", "outages"), [("leading database crashes", set()), ("later all databases", {RESTART})])
-def test_a_second_attempt_breaks_what_the_first_did(
+def test_a_rerun_injects_the_same_faults_as_the_first_run(
     select: Any, monkeypatch: pytest.MonkeyPatch, name: str, outages: set[str]
 ) -> None:
-    red = {history_id_of(one): {"description": description_of(one)} for one in select(name)}
+    red = {history_id_of(scenario): {"description": description_of(scenario)} for scenario in select(name)}
     monkeypatch.setattr(rerun, "red_results", lambda _: red)
     again = select()
     rerun.leave_out(
         [SimpleNamespace(walk_scenarios=lambda: again)], SimpleNamespace(userdata=UserData(only_failed="yes"))
     )
-    assert steps([one for one in again if not one.should_skip], "when") == {"the leading database crashes", *outages}
+    assert steps([scenario for scenario in again if not scenario.should_skip], "when") == {
+        "the leading database crashes",
+        *outages,
+    }

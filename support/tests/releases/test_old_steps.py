@@ -66,9 +66,11 @@ def test_every_method_and_field_that_old_steps_use_is_still_defined(old: Path, d
     lost = []
     for name, tree in sources(old).items():
         imports = (node for node in tree.body if isinstance(node, ast.ImportFrom))
-        modules = {one.asname or one.name for node in imports for one in node.names}
+        modules = {alias.asname or alias.name for node in imports for alias in node.names}
         used = (node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and node.attr not in defined)
-        lost += [f"{name}:{one.lineno}: {ast.unparse(one)}" for one in used if ast.unparse(one.value) not in modules]
+        lost += [
+            f"{name}:{usage.lineno}: {ast.unparse(usage)}" for usage in used if ast.unparse(usage.value) not in modules
+        ]
     assert not lost, "\n".join(lost)
 
 
@@ -83,7 +85,7 @@ def test_old_features_pass_a_dry_run_with_the_old_steps_hooks_and_settings(
 ) -> None:
     home = with_todays_library(unpack(old.name, tmp_path), wheel)
     ran = python(home, "-m", "support.cli", "test", "--dry-run")
-    assert (ran.returncode, "All sentences exist." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
+    assert (ran.returncode, "All steps are defined." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
 
 
 def test_old_features_pass_a_dry_run_with_todays_steps(old: Path, wheel: Path, tmp_path: Path) -> None:
@@ -93,10 +95,10 @@ def test_old_features_pass_a_dry_run_with_todays_steps(old: Path, wheel: Path, t
     for name in ("environment.py", "pyproject.toml"):
         shutil.copy(CHECKOUT / name, home)
     ran = python(home, "-m", "behave", "--dry-run")
-    assert (ran.returncode, "All sentences exist." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
+    assert (ran.returncode, "All steps are defined." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
 
 
-def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(
+def test_old_steps_pass_against_a_healthy_fake_and_fail_against_a_broken_one(
     old: Path, wheel: Path, tmp_path: Path
 ) -> None:
     """The release's own controls and steps really run, in today's fake world."""
@@ -116,9 +118,9 @@ def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(
     assert len(results) >= 2 * CONTROLS[old.name], ran.stdout[-3000:] + ran.stderr
     wanted = {"well": "passed", "broken": "failed"}
     wrong = [
-        f"{one['name']}: {one['status']}: {one.get('statusDetails', {}).get('message')}"
-        for one in results
-        if one["status"] != wanted[one["parameters"][0]["value"]]
-        and not one["name"].startswith(FAKE_STORES.get(old.name, ()))
+        f"{result['name']}: {result['status']}: {result.get('statusDetails', {}).get('message')}"
+        for result in results
+        if result["status"] != wanted[result["parameters"][0]["value"]]
+        and not result["name"].startswith(FAKE_STORES.get(old.name, ()))
     ]
     assert not wrong, "\n".join(wrong)

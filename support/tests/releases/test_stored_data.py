@@ -64,8 +64,8 @@ def test_the_profile_of_format_1_means_what_its_successor_did(first: Path, capsy
     """But for selectors and containers, which it had to spell out, and a consent that it never gave."""
     old = unpack("15a9604", first / "15a9604")
     converted = load_profile(FORMAT_1).model_dump(mode="json")
-    changed = {one.partition(":")[0] for one in differences(known(old)["profiles"][FORMAT_1], converted)}
-    assert {one for one in changed if not one.endswith((".selector", ".container"))} == {".allow.data_loss"}
+    changed = {change.partition(":")[0] for change in differences(known(old)["profiles"][FORMAT_1], converted)}
+    assert {change for change in changed if not change.endswith((".selector", ".container"))} == {".allow.data_loss"}
     load_profile(FORMAT_1)
     told = capsys.readouterr().err
     assert told.count("`holdfast upgrade ") == 1
@@ -86,7 +86,7 @@ def test_what_format_1_forbade_stays_forbidden_and_nothing_is_dropped_silently(
         expected={"JS-503": {"verdict": "fails", "reason": "known", "until": "2030-01-31"}},
     )
     profile = load_profile(name)
-    lacking = [bool(profile.lacking(one)) for one in ("destructive", "network_policies", "own.jobs", "exec")]
+    lacking = [bool(profile.lacking(need)) for need in ("destructive", "network_policies", "own.jobs", "exec")]
     assert lacking == [True, True, True, False]
     assert (profile.cluster.fingerprint, profile.site.scheme, profile.site.entrance) == ("abc", "https", "edge")
     assert profile.expected["JS-503"].reason == "known"
@@ -132,25 +132,25 @@ def test_results_and_history_make_a_report_and_a_catalogue(release: Path, wheel:
     (release / "holdfast.yaml").touch()
     stored = [json.loads(file.read_text()) for file in release.glob(f"{RUN}/results/*-result.json")]
     history = (release / "reports/history.jsonl").read_text()
-    assert {one.uuid for one in read_results(release / RUN / "results")} == {one["uuid"] for one in stored}
+    assert {result.uuid for result in read_results(release / RUN / "results")} == {result["uuid"] for result in stored}
     ran = installed(wheel, release, "-m", "holdfast.cli", "report")
     assert ran.returncode == ExitCode.OK, ran.stderr
     assert (release / "reports/history.jsonl").read_text().splitlines() == history.splitlines()
     page = (release / "reports/latest/index.html").read_text()
-    broken = {label["value"] for one in stored if one["status"] == "failed" for label in one["labels"]}
-    promises = sorted(one for one in broken if one.startswith("JS-"))
+    broken = {label["value"] for result in stored if result["status"] == "failed" for label in result["labels"]}
+    promises = sorted(promise for promise in broken if promise.startswith("JS-"))
     assert promises
-    assert [one for one in promises if one not in page] == []
+    assert [promise for promise in promises if promise not in page] == []
     listed = installed(wheel, release, "-m", "holdfast.cli", "catalogue").stdout.splitlines()
     words = {line.split()[0]: line for line in listed if line}
-    assert [one for one in promises if "broken (1 January 2026" not in words[one]] == []
+    assert [promise for promise in promises if "broken (1 January 2026" not in words[promise]] == []
 
 
 def rerun_of(release: Path, features: Path) -> list[Any]:
     os.environ["HOLDFAST_RUN_DIR"] = str(release / RUN)
     found = [read(file) for file in sorted(features.rglob("*.feature"))]
     rerun.leave_out(found, selection.settings_of(rerun.ARGUMENTS))
-    return [one for feature in found for one in feature.walk_scenarios() if not one.should_skip]
+    return [scenario for feature in found for scenario in feature.walk_scenarios() if not scenario.should_skip]
 
 
 def without_wording(document: Any) -> Any:
@@ -193,13 +193,13 @@ def test_a_later_run_is_compared_with_the_stored_outcomes(name: str, tmp_path: P
     assert list(differences(stored, {key: outcomes[:1] for key, outcomes in kept.items()})) == []
 
 
-def test_red_results_are_run_again(old: Path, tmp_path: Path) -> None:
+def test_failed_scenarios_are_run_again(old: Path, tmp_path: Path) -> None:
     release = unpack(old.name, tmp_path)
     again = rerun_of(release, CHECKOUT / "support/tests/mixture/features")
-    red = {one.name for one in read_results(release / RUN / "results") if one.status == "failed"}
-    assert red & {one.name for one in again}
+    red = {scenario.name for scenario in read_results(release / RUN / "results") if scenario.status == "failed"}
+    assert red & {scenario.name for scenario in again}
 
 
 def test_red_results_of_renamed_scenarios_name_their_promises(first: Path) -> None:
-    with pytest.raises(Refusal, match=r"renamed since.*holdfast test --tags '@JS-\d+"):
+    with pytest.raises(Refusal, match=r"may have renamed them.*holdfast test --tags '@JS-\d+"):
         rerun_of(first, CHECKOUT / "features/jewelry-shop")

@@ -29,7 +29,9 @@ def tables(home: Path, system: str) -> Iterator[tuple[Callable[..., object], Any
     trials = vocabulary.words_by_owner(vocabulary.scope_of([system]))[system]["Trial"]
     for file in sorted((home / "features" / system).rglob("*.feature")):
         steps = (step for scenario in read(file).walk_scenarios() for step in scenario.all_steps)
-        yield from ((trials[one.name.removesuffix(ENDING)], one.table) for one in steps if one.name.endswith(ENDING))
+        yield from (
+            (trials[step.name.removesuffix(ENDING)], step.table) for step in steps if step.name.endswith(ENDING)
+        )
 
 
 def resolve(trial: Callable[..., object], table: Any) -> list[str]:

@@ -61,7 +61,7 @@ from holdfast.runner import vocabulary
 vocabulary.register()
 load_step_modules([sys.argv[1], *map(str, Path(sys.argv[1]).glob("examples"))])
 for file, feature in features_of(Path("features")):
-    for step in (step for one in feature.walk_scenarios() for step in one.all_steps):
+    for step in (step for scenario in feature.walk_scenarios() for step in scenario.all_steps):
         if not registry.find_step_definition(step):
             print(f"{file}:{step.line}")
 for text in sys.argv[2:]:
@@ -80,12 +80,12 @@ def contents(folder: Path) -> dict[Path, bytes]:
 
 
 @pytest.mark.process
-def test_every_sentence_of_c1a437c_is_rewritten_to_one_that_exists_or_is_named(first: Path) -> None:
+def test_every_step_of_c1a437c_is_rewritten_to_an_existing_step_or_reported(first: Path) -> None:
     code, said = upgraded(first / "features")
     assert code == ExitCode.USAGE
     assert sum(len(read(file).walk_scenarios()) for file in first.glob("features/*/*.feature")) == 142
-    named = set(re.findall(r"^(\S+:\d+): no exact successor", said, re.MULTILINE))
-    nearest = {one for one in re.findall(r"^    (.*)", said, re.MULTILINE) if "<" not in one}
+    named = set(re.findall(r"^(\S+:\d+): no exact replacement", said, re.MULTILINE))
+    nearest = {suggestion for suggestion in re.findall(r"^    (.*)", said, re.MULTILINE) if "<" not in suggestion}
     ran = python(first, "-c", UNDEFINED, str(CHECKOUT / "steps"), *nearest)
     assert ran.returncode == 0, ran.stderr
     assert set(ran.stdout.splitlines()) == named
@@ -94,10 +94,10 @@ def test_every_sentence_of_c1a437c_is_rewritten_to_one_that_exists_or_is_named(f
     assert contents(first) == before
 
 
-def test_a_successor_keeps_every_amount_of_its_sentence() -> None:
+def test_a_replacement_step_keeps_every_quantity() -> None:
     for old, new in table("sentences").items():
         amounts = set(re.findall(r"\{(limit|span|share|failed|number|rate|period|missing|total|price|tax)\}", old))
-        assert all(f"{{{one}}}" in " ".join(new) for one in amounts), old
+        assert all(f"{{{amount}}}" in " ".join(new) for amount in amounts), old
 
 
 def test_todays_features_and_steps_are_left_alone(tmp_path: Path) -> None:
@@ -127,7 +127,7 @@ def test_a_feature_keeps_its_encoding_comments_and_a_backup(tmp_path: Path, mark
 def test_an_outline_stays_when_one_row_has_no_successor(tmp_path: Path) -> None:
     (file := tmp_path / "a.feature").write_text(OLD + "      | is deleted | |\n")
     code, said = upgraded(file)
-    assert (code, "a.feature:7: no exact successor: the cache master <loss>" in said) == (ExitCode.USAGE, True)
+    assert (code, "a.feature:7: no exact replacement: the cache master <loss>" in said) == (ExitCode.USAGE, True)
     assert "| is deleted by force | is deleted by force |" in file.read_text()
 
 
@@ -140,7 +140,7 @@ def test_a_rewritten_profile_means_the_same_and_keeps_its_comments(
     assert (code, "leader_record.name" in said) == (ExitCode.OK, True)
     assert re.search(r"^kube:", file.read_text(), re.MULTILINE) is None
     assert load_profile(str(file)) == before
-    assert all(one in file.read_text() for one in comments)
+    assert all(comment in file.read_text() for comment in comments)
     assert "0 of 1 files rewritten" in upgraded(file)[1]
 
 
@@ -158,7 +158,7 @@ def test_old_steps_work_with_rewritten_imports(old: Path, wheel: Path, tmp_path:
                 left.append(ast.unparse(statement))
     assert len(left) == ran.stdout.count("not rewritten") < len(files)
     ran = python(with_todays_library(home, wheel), "-m", "behave", "--dry-run")
-    assert "All sentences exist." in ran.stdout, ran.stdout[-3000:] + ran.stderr
+    assert "All steps are defined." in ran.stdout, ran.stdout[-3000:] + ran.stderr
 
 
 @pytest.mark.parametrize(

@@ -20,6 +20,7 @@ def resolved(node: ast.expr, imported: dict[str, Any]) -> Any:
 
 
 def broken_uses(tree: ast.Module, packages: tuple[str, ...]) -> Iterator[str]:
+    """Yield "line: code: error" for each use of `packages` that fails with the installed library."""
     imported: dict[str, Any] = {}
     for node in ast.walk(tree):
         try:
@@ -28,10 +29,10 @@ def broken_uses(tree: ast.Module, packages: tuple[str, ...]) -> Iterator[str]:
             elif isinstance(node, ast.Attribute):
                 resolved(node, imported)
             elif isinstance(node, ast.Call) and callable(called := resolved(node.func, imported)):
-                unpacked = any(isinstance(one, ast.Starred) for one in node.args)
-                unpacked |= any(one.arg is None for one in node.keywords)
+                unpacked = any(isinstance(argument, ast.Starred) for argument in node.args)
+                unpacked |= any(argument.arg is None for argument in node.keywords)
                 bind = inspect.signature(called).bind_partial if unpacked else inspect.signature(called).bind
-                bind(*node.args, **{one.arg: one for one in node.keywords if one.arg})
+                bind(*node.args, **{argument.arg: argument for argument in node.keywords if argument.arg})
         except ValueError:  # an exception without a constructor of its own has no signature
             continue
         except (ImportError, AttributeError, TypeError) as error:

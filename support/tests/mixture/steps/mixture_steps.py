@@ -1,4 +1,4 @@
-"""Steps of the mixture."""
+"""Steps that pass, fail and raise errors in every way that the report must handle."""
 # behave registers steps through decorators without annotations.
 # mypy: disable-error-code="untyped-decorator"
 
@@ -50,7 +50,7 @@ def order_is_missing(context: Any) -> None:
 
 @then("the check says nothing")
 def check_says_nothing(context: Any) -> None:
-    """Broken without a word."""
+    """Fail without a message."""
     raise AssertionError
 
 
@@ -80,13 +80,13 @@ def fault_is_refused(context: Any) -> None:
 
 @then("the cluster refuses to tell")
 def cluster_refuses(context: Any) -> None:
-    """A right is missing."""
+    """Raise an RBAC error."""
     raise Forbidden(403, "Forbidden", "pods is forbidden")
 
 
 @then("a name is cut off")
 def name_is_cut_off(context: Any) -> None:
-    """The shop has cut a name in the middle of a character, and colours it."""
+    """Fail with text that contains half a surrogate pair and an ANSI colour code."""
     name = json.loads('"Ring \\ud83d"')
     sys.stdout.write(name)
     attach_text(name, name)
@@ -96,7 +96,7 @@ def name_is_cut_off(context: Any) -> None:
 
 @then("nothing is known")
 def nothing_is_known(context: Any) -> None:
-    """A verdict that is none."""
+    """End as inconclusive."""
     raise Unknown("Nobody knows whether orders were lost: only 17 were confirmed before the fault.")
 
 
