@@ -1,5 +1,5 @@
-# What bud-stack's scenarios need of the profile's `own`. Each key acts like the tag @needs.own.<key> above its scenario:
-# without that key the scenario is skipped, and --tags selects by it.
+# The keys of the profile's `own` section that each scenario of bud-stack needs. Each acts like the tag
+# @needs.own.<key> on the scenario: it is skipped if the profile lacks the key, and --tags can select it by that tag.
 
 accounts/privacy_and_rights.feature:
   A stranger can neither see nor change what belongs to a customer: [clusters, platform_tables, example_models]

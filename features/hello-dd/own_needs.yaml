@@ -1,5 +1,5 @@
-# What hello-dd's scenarios need of the profile's `own`. Each key acts like the tag @needs.own.<key> above its scenario:
-# without that key the scenario is skipped, and --tags selects by it.
+# The keys of the profile's `own` section that each scenario of hello-dd needs. Each acts like the tag
+# @needs.own.<key> on the scenario: it is skipped if the profile lacks the key, and --tags can select it by that tag.
 
 operating/following_requests.feature:
   An order is found in the log of every service that worked on it: [store_telemetry]

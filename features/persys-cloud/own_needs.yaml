@@ -1,5 +1,5 @@
-# What persys-cloud's scenarios need of the profile's `own`. Each key acts like the tag @needs.own.<key> above its scenario:
-# without that key the scenario is skipped, and --tags selects by it.
+# The keys of the profile's `own` section that each scenario of persys-cloud needs. Each acts like the tag
+# @needs.own.<key> on the scenario: it is skipped if the profile lacks the key, and --tags can select it by that tag.
 
 operating/monitoring_and_logs.feature:
   Requests, workloads and repairs are counted exactly: [example_servers, answer_fields, cloud_telemetry]

@@ -1,29 +1,36 @@
-# bud-stack: catalogue of promises. What breaks them on purpose stands beside the system: support/holdfast_examples/bud_stack/sabotages.
-# A platform for AI models: operators add clusters and deploy models to them, customers sign up and ask the models questions.
-# Words used here
-#   operator    a member of staff, who is an administrator of the platform
-#   deployment  one running model that customers can ask; the interface calls it an endpoint
-#   workflow    a task in several steps, such as a deployment; the features call it "the work"
-#   source      place in the owner's document; `beyond` = added because customers would miss it
-#   priority    P0 = every pull request, P1 = every merge, P2 = every night
-#   limit       business numbers, never scaled; "here" = the reference system, which is set to be quick
-#   refusal     what must be turned away; where the promise itself is a refusal, what must still work
-#   harm        none | disruptive (undone afterwards, runs alone) | destructive (data would be lost if the promise were broken)
-# The platform's own pages are never the only witness: databases, cache and clusters are asked, too.
+# The promises of bud-stack. The sabotages that must break them are in
+# support/holdfast_examples/bud_stack/sabotages.
+# It is a platform for AI models: operators add clusters and deploy models, and customers sign up and query the models.
+# The checks never rely on the platform's API alone: they also query the databases, the cache and the clusters.
+#
+# Terms:
+#   operator    a member of staff who administers the platform
+#   deployment  one running model that customers can query; the API calls it an endpoint
+#   question    an inference request
+#   workflow    a task with several steps, such as deploying a model; the features call it "the work"
+#
+# Keys:
+#   source    the section of the product owner's document; `beyond` = not in it, but users would expect it
+#   priority  P0 = every pull request, P1 = every merge, P2 = every night
+#   limit     the business limit, never scaled; "here" = in the example system, which uses shorter times
+#   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
+#             rejecting something, what must still work
+#   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
 
 requirements:
 
 # ------------------------------------------------------------------ Platform readiness
 - id: BS-602
   capability: Platform readiness
-  title: Every part of the platform really works, and one health check names each part that does not.
+  title: Every component of the platform works, and a single health check names any that does not.
   source: "document, Quick Start (health-check.sh); Fixtures (clients of the six services); Troubleshooting (service health, migrations, ports)"
   priority: P0
   evidence:
-    - each of the six services does one real piece of work; the database has its newest schema, the cache keeps a value, an operator logs in
-    - with two parts made to fail, both are named
+    - each of the six services handles one real request; the database has its newest schema, the cache keeps a value, an
+      operator logs in
+    - when two components are made to fail, the check names both
   limit: 60 s for the whole check
-  refusal: a part whose status page is green but that does no work counts as broken
+  refusal: a component that reports healthy but cannot do its work counts as broken
   harm: disruptive
 - id: BS-346
   capability: Platform readiness
@@ -31,8 +38,8 @@ requirements:
   source: "document, Integration Tests (validate Dapr integration); Troubleshooting (sidecars run, components configured); --skip-dapr"
   priority: P1
   evidence:
-    - health, components and subscriptions as each sidecar itself reports them equal the profile
-    - a value stored through one sidecar is read through every other
+    - the health, components and subscriptions that each sidecar reports match the profile
+    - a value stored through one sidecar can be read through every other
   limit: 3 s for each answer
   refusal: a component that is configured but not loaded counts as missing
   harm: none
@@ -44,43 +51,47 @@ requirements:
   source: "document, Quick Start (auth flow tests); Fixtures (test user)"
   priority: P0
   evidence:
-    - the profile shows name and address as entered, and an active, ordinary customer
+    - the profile shows name and email address as entered, and an active, ordinary customer
     - the database has this customer once, with a hashed password, and one project that belongs to it
   limit: log-in works 1 s after the confirmation
-  refusal: the same address a second time, also in capitals and at the same moment; the first password still works
+  refusal: >-
+    a second sign-up with the same email address is rejected, also in upper case or concurrently; the first password
+    still works
   harm: none
 - id: BS-102
   capability: Customer accounts
-  title: A sign-up with a mistake is refused, and the visitor is told what is wrong.
+  title: An invalid sign-up is rejected, and the visitor is told what is wrong.
   source: "document, Quick Start (auth flow tests); Best Practices (validate all assumptions)"
   priority: P1
   evidence:
-    - one row for each rule on address, password, name and missing fields; the answer names the field
+    - one example for each validation rule on email address, password, name and missing fields; the response names the
+      field
     - no customer was stored, and a log-in with these data fails
   limit: none
   refusal: a hyphenated name with a password of eight characters is accepted
   harm: none
 - id: BS-144
   capability: Customer accounts
-  title: A forgotten password can be replaced with a mailed code, and nobody learns who has an account.
+  title: A forgotten password can be reset with an emailed code, without revealing who has an account.
   source: "document, Quick Start (auth flow tests)"
   priority: P1
   evidence:
-    - a known, an unknown and a deleted address get the same answer; only the known one gets a mail
+    - a known, an unknown and a deleted email address get the same response; only the known one gets an email
     - afterwards the new password works, the old one does not, and open sessions are ended
   limit: the code is valid for one hour, here 30 s
-  refusal: a code that was used, has expired or was followed by a newer one; a weak password; the sixth mail for one account
+  refusal: >-
+    a code that was used, has expired or was superseded by a newer one; a weak password; the sixth email for one account
   harm: none
 
 # ------------------------------------------------------------------ Logging in
 - id: BS-121
   capability: Logging in
-  title: Customers log in with the right password; every other attempt gets the same refusal.
+  title: Customers can log in with the right password, and every failed attempt gets the same error.
   source: "document, Quick Start (auth flow tests); Fixtures (auth_token)"
   priority: P0
   evidence:
     - the new session opens the customer's own profile
-    - a wrong password, an unknown address and a deleted account get the same status, code and sentence
+    - a wrong password, an unknown email address and a deleted account get the same status, code and message
   limit: none
   refusal: a customer who asks for an administrator's session
   harm: none
@@ -90,44 +101,46 @@ requirements:
   source: "document, Quick Start (auth flow tests); Test Template (Authorization header)"
   priority: P0
   evidence:
-    - three pages tried with no session, with random text, with a forged signature, with no signature, and with an altered expiry time
-    - all are refused alike, and nothing was done in the name of the customer
+    - three pages are requested with no token, random text, a forged signature, no signature, and an altered expiry time
+    - all get the same rejection, and nothing is done on the customer's behalf
   limit: none
   refusal: the same pages open with a genuine session
   harm: none
 - id: BS-124
   capability: Logging in
-  title: Customers stay logged in for the promised time, and each renewal code works only once.
+  title: Customers stay logged in for the promised time, and each refresh token works only once.
   source: "document, Quick Start (auth flow tests); Fixtures (auth_token)"
   priority: P0
   evidence:
-    - access and session work shortly before the end that was announced, and not after it; "remember me" keeps the session longer
-    - of ten renewals with one code at the same moment exactly one succeeds, and its new code works
+    - the access token and the session work until shortly before their stated expiry, and not after it; "remember me"
+      extends the session
+    - exactly one of ten concurrent refreshes with the same token succeeds, and its new token works
   limit: "access 30 min, session 1 day, remembered 30 days; here 60 s, 3 min and 30 min; all within 2 s"
-  refusal: a renewal with an invented code, with a forged one, and with none
+  refusal: a refresh with a made-up, forged or missing token
   harm: none
 - id: BS-126
   capability: Logging in
-  title: Logging out ends a session everywhere within one second, and so does the deletion of the account.
+  title: Logging out, or deleting the account, ends the session everywhere within one second.
   source: "document, Quick Start (auth flow tests)"
   priority: P0
   evidence:
-    - access and renewal are tried at every running instance, also after a log-out with nothing but the renewal code
-    - a new log-in works, and the old session stays ended
+    - the access and refresh tokens are tried at every pod, also after a log-out that sent only the refresh token
+    - a new log-in works, and the old session stays invalid
   limit: 1 s
-  refusal: another session of the same customer goes on
+  refusal: the customer's other session stays valid
   harm: none
 - id: BS-141
   capability: Logging in
-  title: A stranger who guesses passwords is slowed down, and the account is locked for a while, wherever the attempts come from.
+  title: Password guessing is slowed down and locks the account for a while, wherever the attempts come from.
   source: "document, Quick Start (auth flow tests)"
   priority: P1
   evidence:
-    - from one address the agreed number of log-ins passes, the next is refused with a waiting time, and one after that time passes
-    - after five failures from five addresses even the right password gets the usual refusal; after the lock it works
-    - sign-ups and renewals are limited in the same way; other customers notice nothing
+    - one IP address gets the allowed number of log-ins; the next is rejected with a retry delay, and one after that
+      delay succeeds
+    - after five failures from five IP addresses even the right password gets the usual error, until the lock expires
+    - sign-ups and token refreshes are rate-limited too; other customers are not affected
   limit: "10 log-ins a minute, here in 10 s; lock of one minute, here 8 s"
-  refusal: a forged sender address gives no further attempts
+  refusal: a spoofed client address does not allow more attempts
   harm: none
 
 # ------------------------------------------------------------------ Privacy and rights
@@ -137,40 +150,42 @@ requirements:
   source: "document, Best Practices (test isolation); beyond"
   priority: P0
   evidence:
-    - a stranger tries to read, list, change, join and delete a project, and to read, cancel or delete its workflows, deployments, keys and usage
-    - every attempt is refused or finds nothing, and all rows are as before
+    - another customer tries to read, list, change, join and delete a project, and to read, cancel or delete its
+      workflows, deployments, keys and usage
+    - every attempt is rejected or finds nothing, and all rows are unchanged
   limit: none
   refusal: the owner can do all of it
   harm: none
 - id: BS-163
   capability: Privacy and rights
-  title: No customer can become an administrator, neither while signing up nor later.
+  title: No customer can make themselves an administrator, during sign-up or later.
   source: "document, Fixtures (admin_token beside auth_token); beyond"
   priority: P0
   evidence:
-    - sign-up and profile are sent with the role, the kind and the rights of an administrator; the next log-in and the database show an ordinary customer
-    - the list of users, adding a cluster and removing a model stay closed
+    - the sign-up and a profile update claim an administrator's role, user type and permissions; the next log-in and the
+      database still show an ordinary customer
+    - listing users, adding a cluster and removing a model remain forbidden
   limit: none
   refusal: an administrator can do these three
   harm: none
 - id: BS-147
   capability: Privacy and rights
-  title: Passwords, access keys and access files of clusters never appear in logs, messages or later answers.
+  title: Passwords, API keys and cluster credentials never appear in logs, messages or later responses.
   source: beyond
   priority: P1
   evidence:
-    - marked secrets go through sign-up, log-in, renewal, a new key and a new cluster
-    - they are looked for in all logs, messages, readable columns and later answers
+    - recognisable secrets are used in a sign-up, a log-in, a token refresh, a new API key and a new cluster
+    - all logs, messages, readable columns and later responses are searched for them
   limit: 0 findings
-  refusal: a harmless marked word must be found, else the result is unknown
+  refusal: the search must find a harmless marker, or the result is inconclusive
   harm: none
 - id: BS-343
   capability: Privacy and rights
-  title: Internal functions answer only to the platform's own services.
+  title: Only the platform's own services can call its internal APIs.
   source: "document, Integration Tests (service-to-service communication)"
   priority: P1
   evidence:
-    - each internal function is called without a credential, with a wrong one and with a customer's session
+    - each internal endpoint is called without a credential, with a wrong one and with a customer's session
     - a forged progress message changes neither workflow nor deployment
   limit: none
   refusal: the same call with the services' own credential works
@@ -183,7 +198,8 @@ requirements:
   source: "document, Workflow Tests (test_cloud_model_onboarding.py)"
   priority: P0
   evidence:
-    - at the first look at "completed" the model is in the list and in the database once, with name, origin and tags as entered
+    - as soon as the status is "completed", the model is in the list and in the database once, with name, origin and
+      tags as entered
   limit: 10 s
   refusal: a model from an unknown origin ends as failed, with the reason, and is not listed
   harm: none
@@ -193,19 +209,20 @@ requirements:
   source: "document, Workflow Tests (CLUSTER_ONBOARDING, test_cluster_onboarding.py)"
   priority: P0
   evidence:
-    - added with its access file; the five steps are reported in order
-    - machines, processors and memory equal what the cluster itself says, and the platform has left its mark in it
+    - the cluster is added with its kubeconfig; the five steps are reported in order
+    - nodes, CPUs and memory match what the cluster reports, and the cluster contains the platform's marker
   limit: 60 s
   refusal: before the last step the cluster is not offered for deployments
   harm: none
 - id: BS-241
   capability: Models and clusters
-  title: Before a deployment the platform suggests the clusters with enough room, cheapest first, or says that none fits.
+  title: Before a deployment, the platform suggests the clusters with enough capacity, cheapest first, or says that none fits.
   source: "document, Integration Tests (test_budapp_budsim.py)"
   priority: P1
   evidence:
-    - suggestions against the free room that the clusters themselves report; one user more than fits removes a cluster from the list
-    - a model that is too large and a speed that nobody reaches give an empty list with the reason
+    - suggestions are compared with the free capacity that the clusters themselves report; one user more than fits
+      removes a cluster from the list
+    - a model that is too large and a speed that no cluster can reach give an empty list with the reason
   limit: 10 s
   refusal: a deployment to a cluster that was not suggested
   harm: none
@@ -213,46 +230,49 @@ requirements:
 # ------------------------------------------------------------------ Deploying models
 - id: BS-261
   capability: Deploying models
-  title: A deployed model is shown as running within one minute, and only when it really answers.
+  title: A deployed model is shown as running within one minute, and only once it can answer questions.
   source: "document, Workflow Tests (MODEL_DEPLOYMENT, test_model_deployment.py); Waiting for Workflows (COMPLETED within 300 s)"
   priority: P0
   evidence:
     - the five steps are reported in order
-    - at the first look at "running" all promised instances are ready in the chosen cluster, and the first question is answered
+    - as soon as the status is "running", all desired pods are ready in the chosen cluster, and the first inference
+      request succeeds
   limit: 60 s; 300 s for real models
   refusal: before that the gateway does not know the model
   harm: none
 - id: BS-262
   capability: Deploying models
-  title: When a deployment or a new cluster fails, the operator is told why, and nothing is left behind.
+  title: When deploying a model or adding a cluster fails, the operator is told why, and nothing is left behind.
   source: "document, Workflow Tests (state transitions); Best Practices (handle errors gracefully)"
   priority: P0
   evidence:
-    - a damaged model, one that crashes, one that never gets ready, one that only answers with errors
-    - a cluster that cannot be reached, refuses its access file, lacks a right or was added before
-    - the failed step is shown with its cause, the workflow is failed, and no object, room, route or name stays taken
+    - a damaged model, one that crashes, one that never gets ready, one that only returns errors
+    - a cluster that cannot be reached, rejects its kubeconfig, lacks an RBAC permission or was added before
+    - the failed step is shown with its cause, the workflow is failed, and no object, capacity, route or name stays
+      allocated
   limit: shown 20 s after the failing step began; clean 60 s after the start
-  refusal: a healthy deployment beside it answers all the time
+  refusal: a healthy deployment keeps responding throughout
   harm: none
 - id: BS-264
   capability: Deploying models
-  title: A cancelled deployment or cluster is stopped, and everything made for it is removed within 20 seconds.
+  title: Cancelling a deployment or the addition of a cluster stops it, and removes everything it created within 20 seconds.
   source: beyond
   priority: P1
   evidence:
     - cancelled at the start and while the model starts; the later steps never begin
-    - no object, deployment, cluster or route remains, even after a late message of success
+    - no object, deployment, cluster or route remains, even after a late success message
   limit: 20 s
-  refusal: a second cancellation, one after the end, and one by a stranger
+  refusal: a second cancellation, one after the workflow has finished, and one by another user
   harm: none
 - id: BS-265
   capability: Deploying models
-  title: Mistakes in names, settings or access files are refused before any work starts.
+  title: Invalid names, settings or cluster credentials are rejected before any work starts.
   source: "document, Creating Test Data; Directory Structure (data/kubeconfigs)"
   priority: P1
   evidence:
-    - a taken or malformed name, a setting outside its range, a cluster that is away; an access file that is unreadable, empty or names no cluster
-    - each answer says what is wrong, and the cluster service was not called
+    - a taken or malformed name, a setting outside its range, a cluster that is unavailable; a kubeconfig that is
+      unreadable, empty or names no cluster
+    - each response says what is wrong, and the cluster service was not called
   limit: none
   refusal: the corrected form is accepted
   harm: none
@@ -262,19 +282,20 @@ requirements:
   source: "document, Quick Start (teardown); Fixtures (test_endpoint and its clean-up)"
   priority: P0
   evidence:
-    - questions are refused as for an unknown model, nothing is left in the cluster, and past usage is still shown
+    - inference requests are rejected as for an unknown model, nothing is left in the cluster, and past usage is still
+      shown
     - a cluster, a model and a project with a running deployment cannot be removed; afterwards they can, completely
   limit: 5 s until questions are refused, 30 s until nothing is left
   refusal: a second removal
   harm: none
 - id: BS-267
   capability: Deploying models
-  title: Progress only moves forward, and a finished workflow never changes.
+  title: A workflow's progress only moves forward, and a finished workflow never changes.
   source: "document, Workflow Tests (state transitions, workflow orchestration)"
   priority: P1
   evidence:
-    - every state seen from start to end; the remaining time never grows
-    - repeated, late and misordered messages change nothing, and the next genuine one counts
+    - every state is recorded from start to end; the remaining time never grows
+    - repeated, late and out-of-order messages change nothing, and the next valid one takes effect
   limit: none
   refusal: a step that does not belong to the workflow, or that comes from another person
   harm: none
@@ -286,10 +307,10 @@ requirements:
   source: "document, Flow Tests (test_complete_model_deployment_flow.py; model selection, deployment, inference)"
   priority: P0
   evidence:
-    - sign-up, project, deployment by the operator, access key, question, usage
-    - the usage shows this very question, with project, deployment and length; the model itself counted one question
+    - the journey covers sign-up, project, deployment by the operator, API key, inference request and usage
+    - the usage shows that request, with project, deployment and length; the model's own counter shows one request
   limit: 120 s in all
-  refusal: without the deployment, without the key and with another project's key there is no answer
+  refusal: the request fails without the deployment, without the key, or with another project's key
   harm: none
 - id: BS-302
   capability: Questions and usage
@@ -298,18 +319,19 @@ requirements:
   priority: P0
   evidence:
     - the model is found in the chosen cluster and in no other
-    - two models on two clusters give their own answers, and each counts only its own questions
+    - two models on two clusters give their own answers, and each counts only its own inference requests
   limit: 120 s in all
   refusal: a cluster that is not available cannot be chosen
   harm: none
 - id: BS-303
   capability: Questions and usage
-  title: Only a valid access key opens a project's models, and a revoked one stops working within five seconds.
+  title: A project's models can be used only with a valid API key, and a revoked key stops working within five seconds.
   source: beyond
   priority: P0
   evidence:
-    - no key, an invented, a revoked and an expired one, a customer's session, and the key of another project are refused at every address of the gateway
-    - the model counted none of these questions
+    - a missing, made-up, revoked or expired key, a customer's session, and the key of another project are rejected at
+      every address of the gateway
+    - the model counted none of these inference requests
   limit: 5 s
   refusal: another key of the same project still works
   harm: none
@@ -319,9 +341,10 @@ requirements:
   source: "document, Troubleshooting (502 Bad Gateway, connection errors)"
   priority: P1
   evidence:
-    - an unknown model, none named, unreadable or too much text, a model that fails and one that never answers each have their status and sentence
+    - each case has its expected status and message (unknown model, no model given, malformed input, oversized input, a
+      model that fails, a model that never responds)
   limit: 7 s
-  refusal: a good question right after each is answered
+  refusal: a valid request right after each case succeeds
   harm: none
 - id: BS-321
   capability: Questions and usage
@@ -329,87 +352,94 @@ requirements:
   source: "document, Fixtures (clickhouse_client, budmetrics_client); Integration Tests (cross-service data flow)"
   priority: P0
   evidence:
-    - the numbers of all questions equal those in the records, with project, deployment, outcome and length; the model's own count agrees
-    - the totals equal the sum of the single records
+    - the ids of all requests match those in the records, with project, deployment, outcome and length; the model's own
+      count agrees
+    - the totals equal the sum of the individual records
   limit: shown after 15 s
-  refusal: a question that was refused at the gateway's door is not recorded
+  refusal: a request that the gateway rejected is not recorded
   harm: none
 
 # ------------------------------------------------------------------ Services working together
 - id: BS-341
   capability: Services working together
-  title: A deployment or a new cluster is started exactly once, even if the operator presses the button twice.
+  title: Deploying a model or adding a cluster starts only once, even if the operator presses the button twice.
   source: "document, Integration Tests (test_budapp_budcluster.py)"
   priority: P1
   evidence:
-    - one workflow at the cluster service, one row on each side, and all data as entered
-    - the same when the answer of the cluster service was lost on its way
+    - one workflow at the cluster service, one row in each service, and all data as entered
+    - the same when the cluster service's response is lost
   limit: none
   refusal: none
   harm: disruptive
 - id: BS-342
   capability: Services working together
-  title: When a service is away, people are told so, lose nothing, and can go on when it is back.
+  title: When a service is down, users are told so, lose nothing, and can continue when it is back.
   source: "document, Troubleshooting (service communication failures); Integration Tests"
   priority: P1
   evidence:
-    - cluster service, simulator and model service stopped in turn; the message names what is away, and the workflow waits or has failed with the reason
-    - metrics service stopped, then its table locked; questions are answered all the time, and later each of them is recorded once
+    - cluster service, simulator and model service stopped in turn; the message names the unavailable service, and the
+      workflow waits or has failed with the reason
+    - metrics service stopped, then its table locked; inference requests succeed throughout, and later each of them is
+      recorded once
   limit: told within 10 s; everything works and is recorded 30 s after the return
-  refusal: usage is called unavailable meanwhile, never shown as empty
+  refusal: during the outage, usage is reported as unavailable, never as empty
   harm: disruptive
 - id: BS-344
   capability: Services working together
-  title: Application, database, gateway and cluster always agree which models are running.
+  title: The application, the database, the gateway and the cluster agree on which models are running.
   source: "document, Fixtures (postgres_connection, redis_client); Integration Tests (cross-service data flow)"
   priority: P1
   evidence:
     - after a deployment, a failed one and a removal each running model has its row, its route and its workload, and nothing has one without the others
   limit: 10 s after the last change
-  refusal: a workload that the scenario adds by hand is found, else the result is unknown
+  refusal: the check must detect a workload that the scenario creates directly, or the result is inconclusive
   harm: none
 - id: BS-345
   capability: Services working together
-  title: Progress messages arrive even if the receiver was away, and an unreadable one does not hold up the others.
+  title: Progress messages arrive even if their receiver was down, and a malformed message does not block the others.
   source: "document, Integration Tests (validate Dapr integration; cross-service data flow)"
   priority: P2
   evidence:
-    - during a deployment the application is away for 15 s, then cannot write for 15 s; every step is there afterwards, and the model runs
-    - an unreadable message is set aside while later ones are handled
+    - during a deployment the application is down for 15 s, then cannot write for 15 s; every step is recorded
+      afterwards, and the model runs
+    - a malformed message is dead-lettered while later ones are handled
   limit: 30 s after the return
-  refusal: the unreadable message has changed nothing
+  refusal: the malformed message has changed nothing
   harm: disruptive
 
 # ------------------------------------------------------------------ Crashes and releases
 - id: BS-401
   capability: Crashes and releases
-  title: A deployment, a removal or a new cluster is completed even if the service that works on it crashes.
+  title: Deploying a model, removing one or adding a cluster completes even if the responsible service crashes.
   source: "document, Workflow Tests (individual Dapr workflows, workflow orchestration)"
   priority: P1
   evidence:
-    - the cluster service is lost early, while the model starts, and while a failed deployment is cleaned up
-    - the workflow ends as it would have; finished steps are not repeated, and there is one workload
+    - the cluster service is killed at an early step, while the model starts, and while a failed deployment is cleaned
+      up
+    - the workflow ends as it would without the fault; finished steps are not repeated, and there is one workload
   limit: goes on within 30 s, ends within 90 s
   refusal: a finished workflow does not start again
   harm: disruptive
 - id: BS-403
   capability: Crashes and releases
-  title: Customers notice nothing when an instance is shut down, and are served again within five seconds when one crashes.
+  title: Customers notice nothing when a pod is shut down, and are served again within five seconds when one crashes.
   source: beyond
   priority: P1
   evidence:
-    - questions and profile pages 20 times a second while an instance of the gateway, then of the application, is shut down, then killed
-    - a long answer that is under way is finished before the instance ends; time without service as two bounds
+    - inference and profile requests run 20 times a second while a gateway pod, then an application pod, is shut down
+      and then killed
+    - a long in-flight response completes before its pod exits; downtime is measured as a lower and an upper bound
   limit: shut down 0 failed; crashed 5 s; all instances are back within 30 s
-  refusal: too few requests before, during or after make the result unknown
+  refusal: too few requests before, during or after the fault make the result inconclusive
   harm: disruptive
 - id: BS-404
   capability: Crashes and releases
-  title: A new version is rolled out without one failed request, and a broken version never replaces a working one.
-  source: "beyond; the same sentence as WB-104"
+  title: A new version is rolled out without a failed request, and a broken version never replaces a working one.
+  source: "beyond; worded like WB-104"
   priority: P2
   evidence:
-    - customers open their profile and ask questions during a rollout of the next version, and of one that cannot start and is taken back
+    - customers open their profile and send inference requests during a rollout of the next version, and of one that
+      cannot start and is rolled back
   limit: 0 failed of at least 3000
   refusal: the broken version gets no request
   harm: disruptive
@@ -419,9 +449,10 @@ requirements:
   source: beyond
   priority: P1
   evidence:
-    - an instance of the model is killed; clear errors, then answers
-    - the workload is deleted from the cluster; the deployment is shown as failed, and its route is gone
-    - the cluster refuses the platform; it is shown as unavailable and takes no deployment, until it lets the platform in again
+    - a model pod is killed; requests get clear errors, and then succeed again
+    - the workload is deleted from the cluster; the deployment is shown as failed, and its route is removed
+    - the cluster revokes the platform's access; it is shown as unavailable and gets no deployments until access is
+      restored
   limit: 30 s; shown within 15 s
   refusal: other models and clusters stay available
   harm: disruptive
@@ -433,70 +464,73 @@ requirements:
   source: "document, Troubleshooting (database connection errors)"
   priority: P1
   evidence:
-    - every project whose creation was confirmed is there once, at the first success and after a restart of all services
-    - meanwhile clear refusals; a deployment under way is completed, and sessions from before go on
+    - every acknowledged project exists exactly once, checked at the first successful request and after a restart of all
+      services
+    - requests get clear errors during the outage; a deployment in progress completes, and existing sessions stay valid
   limit: 0 lost; 30 s after the database accepts connections
-  refusal: what was surely refused is not there later
+  refusal: a change that was definitely rejected does not appear later
   harm: destructive
 - id: BS-406
   capability: Database and cache outages
-  title: Customers can log in and get answers while the cache is away, and after it has come back empty.
+  title: Customers can log in and use their models while the cache is down, and after it comes back empty.
   source: "beyond; document, Fixtures (redis_client)"
   priority: P2
   evidence:
-    - for 20 s without the cache 20 questions a second and a log-in every two seconds; afterwards each question is recorded once
-    - after the cache was emptied every key and every model works again, without anybody's help
+    - the cache is down for 20 s, under 20 inference requests a second and a log-in every two seconds; afterwards each
+      request is recorded once
+    - after the cache is flushed, every API key and model works again without manual intervention
   limit: 0 failed while it is away; 15 s after it came back empty
-  refusal: ended sessions, revoked keys and unknown keys open nothing at any time
+  refusal: ended sessions, revoked keys and unknown keys never grant access
   harm: disruptive
 
 # ------------------------------------------------------------------ Load
 - id: BS-501
   capability: Load
-  title: Five deployments started at the same moment all succeed, and of two with the same name exactly one does.
+  title: Five deployments started at the same moment all succeed, but if two have the same name, exactly one succeeds.
   source: "document, Performance Tests (test_concurrent_deployments.py, concurrent operations)"
   priority: P2
   evidence:
     - as many finished workflows, rows, workloads and routes as deployments, all with different names
     - the same for two cloud models with one name
   limit: 5 within 180 s
-  refusal: the one that lost the name is told so, and leaves nothing behind
+  refusal: the deployment that loses the race reports the name conflict, and leaves nothing behind
   harm: none
 - id: BS-502
   capability: Load
-  title: With 20 questions a second, 95 % are answered within half a second, and hardly any fails.
+  title: At 20 questions a second, 95 % are answered within half a second, and almost none fail.
   source: "document, Performance Tests (high-volume inference, load testing)"
   priority: P2
   evidence:
-    - one minute of questions, each begun at its planned time and timed from there
-    - as many records as questions, and the model's own count agrees
+    - one minute of inference requests, with latency measured from each scheduled start
+    - as many records as inference requests, and the model's own count agrees
   limit: 99.9 % answered; 95 % within 500 ms, 99 % within 1 s
-  refusal: a load that was not delivered as planned is unknown, never a pass
+  refusal: if the planned load was not generated, the result is inconclusive, never a pass
   harm: disruptive
 - id: BS-505
   capability: Load
-  title: A model deployed for twice as many users gets more instances and answers clearly more questions.
+  title: A model deployed for twice as many users gets more pods, and answers at least 1.5 times as many questions.
   source: "document, Performance Tests (scalability validation)"
   priority: P2
   evidence:
-    - ready instances in the cluster, and the questions that each of them counted
-    - answers a second of one and of two instances, measured in turn on the same machine
+    - ready pods in the cluster, and the inference requests that each of them counted
+    - the throughput of one pod and of two, measured in turn on the same machine
   limit: at least 1.5 times as many answers
   refusal: more users than the cluster can serve
   harm: disruptive
 
-# Everything that the owner's document names, by its own headings and words, and what answers it.
+# Maps each item of the product owner's document, in its wording, to the promises that cover it. An item is a list of
+# ids, or {ids, how} if it is tested differently than the document describes; the report shows `how` with the verdict.
 document:
   prerequisites:
     "Docker, kubectl, Helm 3.x, Python 3.10+":
       ids: [HF-09]
-      how: "Python 3.11; the project's own platform needs neither Docker nor Helm"
+      how: "Python 3.11; holdfast's embedded cluster needs neither Docker nor Helm"
       untested: "a cluster in Docker; Python 3.10 is not supported"
-    k3d: {ids: [HF-09], how: "the platform k3d, where Docker is", untested: "holdfast has never run on k3d"}
+    k3d: {ids: [HF-09], how: "a k3d cluster, if Docker is installed", untested: "holdfast has never run on k3d"}
   quick start:
     scripts/setup.sh, automatic choice:
       ids: [HF-09]
-      how: "the profile's cluster, else k3d, kind, and without Docker the project's own platform"
+      how: "the profile's cluster, else k3d, kind, and without Docker holdfast's embedded cluster"
       untested: "k3d and kind; holdfast has only created and removed its embedded cluster"
     scripts/health-check.sh, all services run: {ids: [BS-602], fallback_tag: bud-stack.readiness}
     run_auth_tests.sh: {ids: [BS-101, BS-102, BS-121, BS-123, BS-124, BS-126, BS-141, BS-144, BS-147, BS-161, BS-163], tag: bud-stack.auth}
@@ -504,19 +538,19 @@ document:
       ids: [HF-06, HF-09]
       untested: "k3d and kind; holdfast has only created and removed its embedded cluster"
   set-up options:
-    setup-k3d.sh, teardown-k3d.sh: {ids: [HF-09], how: "the platform k3d", untested: "holdfast has never run on k3d"}
+    setup-k3d.sh, teardown-k3d.sh: {ids: [HF-09], how: "a k3d cluster", untested: "holdfast has never run on k3d"}
     setup-existing-cluster.sh, --context, --namespace: [HF-09]
     --skip-build: {ids: [HF-09], how: "images that exist are not built again"}
     --skip-dapr: {ids: [BS-346], how: "Dapr is not installed in the cluster; a profile without `dapr` skips the check, with the reason"}
     setup-kind.sh, teardown-kind.sh:
       ids: [HF-09]
-      how: "the platform kind"
+      how: "a kind cluster"
       untested: "holdfast has never run on kind"
     docker-compose-e2e.yaml, lightweight:
       ids: [HF-09]
-      how: "the project's own platform, one command and no Docker; it is a Kubernetes all the same"
+      how: "holdfast's embedded cluster, which is real Kubernetes but needs only one command and no Docker"
       untested: "Docker Compose is not supported"
-  # The kinds are selections (HF-08); with run_auth_tests.sh above every promise of the system is in exactly one `tag`.
+  # Each suite is selected by a tag (HF-08). Counting run_auth_tests.sh above, every promise has exactly one `tag`.
   test suites:
     pytest tests/e2e/workflows/: {ids: [BS-201, BS-221, BS-261, BS-262, BS-264, BS-265, BS-266, BS-267, BS-401], tag: bud-stack.workflows}
     pytest tests/e2e/flows/: {ids: [BS-301, BS-302, BS-303, BS-307, BS-403, BS-404, BS-408], tag: bud-stack.flows}
@@ -561,7 +595,7 @@ document:
     scalability validation: [BS-505]
   test template and common patterns:
     markers, time limit of 300 s: [HF-08, HF-10]
-    status 200 and an id: {ids: [BS-301, BS-261], how: "the thing itself is looked for, not only its id"}
+    status 200 and an id: {ids: [BS-301, BS-261], how: "the created resource is checked, not only its id"}
     clean-up by fixtures: [HF-06]
     wait_for_workflow until COMPLETED within 300 s: [HF-10, BS-261]
     assert_workflow_completed: [HF-10, BS-261]
@@ -569,7 +603,7 @@ document:
   test markers:
     e2e, slow: [HF-08]
     timeout(300): [HF-10]
-    flaky(reruns=3): {ids: [HF-07], how: "a repetition never turns red into green"}
+    flaky(reruns=3): {ids: [HF-07], how: "a rerun never turns a failure into a pass"}
   fixtures:
     auth_token, test_user: [BS-101, BS-121]
     admin_token: [BS-163]
@@ -578,7 +612,7 @@ document:
     postgres_connection, redis_client: [BS-344, BS-602]
     clickhouse_client:
       ids: [BS-321]
-      how: "usage is kept in PostgreSQL, behind the same questions"
+      how: "usage is kept in PostgreSQL, behind the same API"
       untested: "ClickHouse"
     custom fixtures: [HF-11]
   debugging:
@@ -604,7 +638,7 @@ document:
     unique resource names: [HF-11]
     clean-up after tests: [HF-06]
     parallel running: [HF-07]
-    external services replaced: {ids: [HF-11], how: "small models, a mailbox and clusters of the suite's own"}
+    external services replaced: {ids: [HF-11], how: "holdfast provides small models, a mailbox and clusters"}
     time limits, errors, important state logged: [HF-04, HF-10, BS-262]
   CI/CD integration:
     pull requests, P0 in about 15 min:

@@ -1,38 +1,40 @@
-# hello-dd: catalogue of promises. What breaks them on purpose stands beside the system: support/holdfast_examples/hello_dd/sabotages.
-# Words used here
-#   source    section of the owner's document; `beyond` = added because users would miss it
-#   evidence  what independent observation proves the promise
-#   limit     business limit; where it follows from a setting of the system, contract.md section 9 has the formula
-#   refusal   the negative twin that must be refused
-#   harm      none | disruptive (undone afterwards, runs alone) | destructive (data is lost if the promise is broken)
-# "instance" = one of several running copies of a program, "reserved" = set aside for an order, "call" = one service asks
-# another; calls are counted between the services, never by the gateway's own word.
+# The promises of hello-dd. The sabotages that must break them are in
+# support/holdfast_examples/hello_dd/sabotages.
+# A "call" is a request from one service to another. Calls are counted between the services, never taken from what the
+# gateway reports. "Reserved" stock is set aside for an order.
+#
+# Keys:
+#   source    the section of the product owner's document; `beyond` = not in it, but users would expect it
+#   evidence  the independent observations that prove the promise
+#   limit     the business limit; if it depends on the system's settings, section 9 of contract.md has the formula
+#   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
+#             rejecting something, what must still work
+#   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
 
 requirements:
 
 # ------------------------------------------------------------------ Readiness
 - id: HD-101
   capability: Readiness
-  title: Every service of the store is ready within one minute after its start.
+  title: Every service of the store is ready within one minute of starting.
   source: "document, section 1"
   priority: P0
   evidence: >-
-    all wanted instances of the current version are ready and stand behind their address; the health pages on
-    ports 8000, 8001 and 8002 answer with the service's own name; time from start to ready, as the cluster
-    recorded it
+    all desired pods of the current version are ready and are endpoints of their Service; the health endpoints on ports
+    8000, 8001 and 8002 return the service's name; the time from start to ready comes from the cluster's timestamps
   limit: 60 s
-  refusal: a missing service is named, and nothing else of the store is judged
+  refusal: a missing service is reported by name, and nothing else in the store is checked
   harm: none
 - id: HD-301
   capability: Readiness
-  title: A single health check shows which services work; only staff can use it to simulate failures.
+  title: A single health check shows which services work, and only staff can use it to simulate failures.
   source: "document, section 3 (cascade, failure modes inventory and timeout)"
   priority: P1
   evidence: >-
-    all well, 200 with both services; one stopped, 503 that names exactly this one; 200 again after its return;
-    a simulated error and a simulated time-out show the stock service as failed or as timed out
+    the check returns 200 and lists both services when they are healthy, 503 naming only the stopped service when one is
+    down, and 200 after it recovers; a simulated error or timeout shows the stock service as failed or timed out
   limit: 2 s for each answer
-  refusal: without the right token a simulation is refused, by the stock service as well, and calls nobody
+  refusal: without the right token a simulation is rejected, by the stock service as well, and no service is called
   harm: disruptive
 
 # ------------------------------------------------------------------ Product pages
@@ -42,18 +44,17 @@ requirements:
   source: "document, section 2, pattern 1"
   priority: P0
   evidence: >-
-    both parts carry the product's id, and equal what the two services answer and what the database holds; after
-    a change of stock and price the next page of every gateway instance shows the new figures
+    the stock and the price both carry the product's id, and match the two services' responses and the database; after
+    both change, the next page from every gateway pod shows the new values
   limit: the next page
-  refusal: a part that is missing, empty or of another product is never accepted
+  refusal: a stock or price that is missing, empty or for another product fails the check
   harm: none
 - id: HD-122
   capability: Product pages
   title: Stock and price are looked up at the same time, so the customer waits only for the slower one.
   source: "document, section 2, pattern 1 (parallel calls)"
   priority: P1
-  evidence: >-
-    with 400 ms of delay on both calls, the time that the page takes; the two calls overlap
+  evidence: the page's latency is measured with both calls delayed by 400 ms; the two calls overlap
   limit: the slower call and 250 ms
   refusal: none
   harm: disruptive
@@ -66,18 +67,16 @@ requirements:
     404 that names the product; the stock service was called once; the database has no such product, and the
     next page of a known one is complete
   limit: none
-  refusal: neither an invented product nor a server error
+  refusal: the response is neither a made-up product nor a server error
   harm: none
 - id: HD-124
   capability: Product pages
-  title: When stock or price is unavailable, the page says so, shows the other one and never invents a number.
+  title: When the stock or the price is unavailable, the page says so, still shows the other, and never makes up a value.
   source: "beyond (section 5 of the document opens such a page and expects nothing)"
   priority: P0
-  evidence: >-
-    the missing part is marked, with a reason and without a figure; the other part equals the service's own
-    answer
+  evidence: the missing field has a reason and no value; the other field matches its service's response
   limit: 2 s
-  refusal: with both parts missing the page is refused
+  refusal: if both are unavailable, the page returns an error
   harm: disruptive
 - id: HD-161
   capability: Product pages
@@ -85,9 +84,9 @@ requirements:
   source: "document, section 2, pattern 3"
   priority: P0
   evidence: >-
-    one result for each of eight products, equal to the database; an unknown one is marked and spoils no other;
-    one call to each service, for 8 products as for 100; with the price service failing every stock figure still
-    arrives
+    one result for each of eight products, equal to the database; an unknown one is marked and does not affect the
+    others; one call to each service, for 8 products as for 100; with the price service failing every stock level is
+    still returned
   limit: 100 products, one call to each service
   refusal: an empty list and a list of 101 products
   harm: disruptive
@@ -95,13 +94,13 @@ requirements:
 # ------------------------------------------------------------------ Orders
 - id: HD-141
   capability: Orders
-  title: An order is confirmed with its own number and the right total, and exactly the ordered pieces are reserved.
+  title: An order is confirmed with a unique number and the right total, and exactly the ordered items are reserved.
   source: "document, section 2, pattern 2 (201, orderId, total; sequential calls)"
   priority: P0
   evidence: >-
-    the total equals quantity times price in the database; orders, reservations and stock there agree with the
-    receipt; the order read by its number equals the receipt; fifty orders at once get fifty numbers; every
-    product is reserved before any price is asked for
+    the total equals quantity times price in the database; orders, reservations and stock there agree with the receipt;
+    the order read by its number equals the receipt; fifty orders at once get fifty numbers; every product is reserved
+    before any price is requested
   limit: none
   refusal: none
   harm: none
@@ -111,71 +110,70 @@ requirements:
   source: "document, section 2, pattern 2 (9999 pieces: 400 and an error)"
   priority: P0
   evidence: >-
-    400 with the product, the pieces asked for and the pieces left; the stock of every product in the basket is
+    400 with the product, the requested quantity and the available quantity; the stock of every product in the basket is
     unchanged, and no order is confirmed
   limit: none
-  refusal: one piece too many; an order of exactly the last piece is confirmed
+  refusal: an order for one item more than the stock is rejected; an order that takes exactly the last item is confirmed
   harm: none
 - id: HD-143
   capability: Orders
-  title: When twenty customers order the last five pieces at the same moment, exactly five orders are confirmed.
+  title: When twenty customers order the last five items at the same moment, exactly five orders are confirmed.
   source: beyond
   priority: P0
-  evidence: >-
-    receipts, orders and reservations counted; no piece is left
+  evidence: receipts, orders and reservations counted; no item is left
   limit: exactly 5 of 20
-  refusal: the other fifteen are refused because nothing is left, and for no other reason
+  refusal: the other fifteen are rejected because nothing is left, and for no other reason
   harm: none
 - id: HD-144
   capability: Orders
-  title: If an order fails half-way, all its reserved pieces go back into stock, even if this needs several attempts.
+  title: If an order fails halfway, all its reserved items go back into stock, even if that takes several attempts.
   source: "document, section 2, pattern 2 (rollback)"
   priority: P0
   evidence: >-
-    the price service fails after the reservation; when the customer is told, the stock is as before, and
-    nothing is confirmed; the same while pieces cannot be given back either; the stock is as before soon after
-    the stock service answers again
+    the price service fails after the reservation; by the time the customer gets the error, the stock is restored and
+    nothing is confirmed; if releasing the reservation fails too, the stock is restored soon after the stock service
+    recovers
   limit: before the customer is told; if that fails, 10 s after the stock service answers again
-  refusal: the order can never be found as confirmed
+  refusal: the order never appears as confirmed
   harm: disruptive
 - id: HD-146
   capability: Orders
-  title: An order is carried out once, even if the customer or a service sends it twice.
+  title: An order is processed only once, even if the customer or a service sends it twice.
   source: beyond
   priority: P0
   evidence: >-
-    sent twice, one after the other and at the same moment, it gives one receipt, one order and one reservation;
-    a reservation whose answer was lost is sent again and reserves once
+    an order that is sent twice, sequentially or concurrently, produces one receipt, one order and one reservation; a
+    reservation whose response was lost is retried and takes effect once
   limit: none
-  refusal: the same key with another basket; two orders without a key are two orders
+  refusal: the same idempotency key with a different basket is rejected; two orders without a key count as two orders
   harm: disruptive
 - id: HD-147
   capability: Orders
-  title: An order with a mistake is refused before anything is reserved, and the customer is told what is wrong.
+  title: An invalid order is rejected before anything is reserved, and the customer is told what is wrong.
   source: "document, key verification point 5"
   priority: P1
   evidence: >-
-    no products, no customer, zero, negative or non-numeric pieces, a product twice, an unknown product, no
-    order at all; each message names the field or the product; no stock was reserved for any of them
+    no products, no customer, zero, negative or non-numeric quantities, a product twice, an unknown product, no order at
+    all; each message names the field or the product; no stock was reserved for any of them
   limit: none
-  refusal: the promise itself
+  refusal: the promise is itself a negative case
   harm: none
 
 # ------------------------------------------------------------------ Stock reports
 - id: HD-181
   capability: Stock reports
-  title: A stock report that a manager orders is finished within one minute and has the right figures.
+  title: A stock report that a manager requests is finished within one minute and has the right figures.
   source: "document, section 2, pattern 4 (202, jobId, 30 polls every 2 s)"
   priority: P0
   evidence: >-
-    202 with a number; the status only moves forward, from pending to running to completed; the line of a
-    product made for the scenario equals the database
+    the request returns 202 with a job id; the status only moves forward, from pending to running to completed; the
+    report's row for a test product matches the database
   limit: accepted within 1 s, finished within 60 s
-  refusal: an unknown number, an end before the start, an unknown kind of report
+  refusal: an unknown job id, an end date before the start date, an unknown kind of report
   harm: none
 - id: HD-182
   capability: Stock reports
-  title: A stock report that cannot be made is marked as failed within one minute, with the reason.
+  title: A stock report that cannot be generated is marked as failed within one minute, with the reason.
   source: "document, section 2, pattern 4 (failed, timed out)"
   priority: P1
   evidence: >-
@@ -185,7 +183,7 @@ requirements:
   harm: disruptive
 - id: HD-183
   capability: Stock reports
-  title: A stock report is finished exactly once, even if the program that works on it crashes.
+  title: A stock report is finished exactly once, even if its worker crashes.
   source: beyond
   priority: P1
   evidence: >-
@@ -197,15 +195,15 @@ requirements:
 # ------------------------------------------------------------------ Tracing
 - id: HD-201
   capability: Tracing
-  title: Every request has its own number, and support can follow it by that number through all services.
+  title: Every request has a unique ID, which support staff can use to follow it through all services.
   source: "document, section 3 (X-Correlation-Id); section 6 (X-Request-Id in all logs)"
   priority: P0
   evidence: >-
-    both numbers come back with every answer, errors too, and stand in the logs of exactly the services that
-    worked on it; this for a page, an order and a report with its worker; requests without numbers get fresh
-    ones; sixty customers at the same moment each keep their own
+    the correlation id and the request id are returned in every response, including errors, and appear in the logs of
+    exactly the services involved; checked for a page, an order, and a report with its worker; requests without ids get
+    new ones; sixty concurrent customers each keep their own ids
   limit: found within 10 s
-  refusal: a number that is too long or could forge a log line is replaced, and stands in no log
+  refusal: an id that is too long or could forge a log line is replaced, and appears in no log
   harm: none
 - id: HD-204
   capability: Tracing
@@ -213,10 +211,10 @@ requirements:
   source: "document, introduction and section 3"
   priority: P1
   evidence: >-
-    the trace of a page, read from the trace store, is one tree of the gateway, its two calls and the two
-    services; each step lies within its parent's time, and the logs carry the same trace number
+    the trace of a page, read from the trace store, is one tree of the gateway, its two calls and the two services; each
+    span lies within its parent's time, and the logs carry the same trace id
   limit: complete within 10 s
-  refusal: no trace is unknown, never a pass
+  refusal: a missing trace is inconclusive, never a pass
   harm: none
 
 # ------------------------------------------------------------------ Errors and delays
@@ -226,21 +224,21 @@ requirements:
   source: "document, section 3 (error propagation); key verification points 2 and 5"
   priority: P0
   evidence: >-
-    each way to fail has its status; server error, garbled answer and cut line 502, not reachable 503, silence
-    504; every message has a code, a sentence and the request's numbers, and no address, name of a class or
-    piece of code; no order is confirmed and no report completed by such a request
+    a server error, malformed response or dropped connection gives 502, an unreachable service 503, and a timeout 504;
+    every error has a code, a message and the request's ids, but no address, class name or source code; such a request
+    confirms no order and completes no report
   limit: none
-  refusal: a refusal by a service stays a refusal
+  refusal: when a service rejects a request, the gateway passes that on as a rejection
   harm: disruptive
 - id: HD-241
   capability: Errors and delays
-  title: When a service hangs, a page takes at most two seconds, an order five, and everything else stays fast.
+  title: When a service hangs, pages take at most two seconds, orders at most five, and everything else stays fast.
   source: "document, section 3 (timeout); key verification point 6"
   priority: P0
   evidence: >-
-    times of pages and orders with either service holding every call; the page marks the missing part; order
-    look-ups on every gateway instance while thirty pages wait; nothing stays reserved for an order that was
-    given up, even if its reservation arrives late
+    latency of pages and orders while either service blocks every call; the page marks the missing field; order look-ups
+    on every gateway pod while thirty pages wait; nothing stays reserved for an order that was abandoned, even if its
+    reservation arrives late
   limit: page 2 s, order 5 s, 95 % of look-ups 300 ms
   refusal: none
   harm: disruptive
@@ -249,55 +247,54 @@ requirements:
   title: A network delay of half a second makes pages half a second slower and breaks nothing.
   source: "document, section 5 (delay of 500 ms added and removed)"
   priority: P1
-  evidence: >-
-    medians before, during and after; all pages are complete and right
+  evidence: median latency before, during and after the delay; all pages are complete and correct
   limit: 450 to 750 ms slower, and as fast as before afterwards
-  refusal: a delay that a call of the suite's own does not feel makes the result unknown
+  refusal: if holdfast's own control call is not delayed, the result is inconclusive
   harm: disruptive
 - id: HD-261
   capability: Errors and delays
-  title: A failed call between services is repeated once, but never more often, and customers do not notice it.
+  title: A failed call between services is retried only once, and customers do not notice a single failure.
   source: "document, section 7 (retry behavior); key verification point 6"
   priority: P1
   evidence: >-
-    one call fails (bad gateway, unavailable, cut line), and the page is complete after exactly two calls; while
-    every call fails, never more than two calls for a page
+    one call fails (bad gateway, unavailable, dropped connection), and the page is complete after exactly two calls;
+    while every call fails, never more than two calls for a page
   limit: 2 calls for each request and service
-  refusal: an unknown product, a shortage and a call that was not answered in time are never repeated
+  refusal: calls that fail with an unknown product, insufficient stock or a timeout are never retried
   harm: disruptive
 
 # ------------------------------------------------------------------ Circuit breaker
 - id: HD-281
   capability: Circuit breaker
-  title: After five failures in a row the store stops calling a broken service and answers at once without it.
+  title: After five failures in a row, the store stops calling a broken service and responds immediately without it.
   source: "document, section 3 (ten failing health checks at once); key verification point 7"
   priority: P0
   evidence: >-
-    five calls from each gateway instance, one after the other; twenty further pages cause none and mark the
-    missing part; ten health checks at once with the simulated failure open it too; the metrics of every gateway
-    instance say open
+    each gateway pod makes five failing calls in sequence; twenty more pages cause no call and mark the missing field;
+    ten concurrent health checks with a simulated failure also open the circuit breaker; every gateway pod's metrics
+    show it as open
   limit: 5 failures; 200 ms for a page while open
-  refusal: four failures and then a success leave it closed
+  refusal: four failures and then a success leave the circuit breaker closed
   harm: disruptive
 - id: HD-282
   capability: Circuit breaker
-  title: The store uses a repaired service again by itself, without a restart.
+  title: When a failed service recovers, the store starts using it again by itself, without a restart.
   source: beyond
   priority: P0
   evidence: >-
-    with ten pages a second, time from the repair until every gateway instance says closed; all pages are
-    complete again; no call during the pause, and the whole pause again after a failed trial
+    at ten pages a second, the time from recovery until every gateway pod reports a closed circuit breaker; all pages
+    are complete again; no call is made during the cool-down, and a failed trial call restarts it
   limit: 8 s (the pause of 3 s and 5 s)
   refusal: none
   harm: disruptive
 - id: HD-284
   capability: Circuit breaker
-  title: A service is never cut off because of unknown products, refused orders or the failure of another service.
+  title: Unknown products, rejected orders and failures of other services never make the store stop calling a healthy service.
   source: beyond
   priority: P1
   evidence: >-
-    after twenty unknown products and twenty orders above the stock the next page is complete; with the stock
-    service cut off every page still has its price
+    after twenty unknown products and twenty orders above the stock the next page is complete; while the stock service's
+    circuit breaker is open, every page still has its price
   limit: none
   refusal: none
   harm: disruptive
@@ -309,26 +306,26 @@ requirements:
   source: "document, section 4"
   priority: P1
   evidence: >-
-    the document's stages and half a minute at the peak, each page begun at its planned time and timed from
-    there; 95 % over the whole run and at the peak; stock and price of every page are checked, and a wrong page
-    counts as failed; printed beside it, average, P95, P99, error rate, throughput and the share of pages below
-    500 ms; afterwards no restart, no breaker open, as many database connections as before
+    the document's load stages plus half a minute at the peak, with latency measured from each request's scheduled
+    start; P95 is checked for the whole run and for the peak; a page with a wrong stock or price counts as failed; the
+    report also gives the average, P95, P99, error rate, throughput and the share of pages below 500 ms; afterwards
+    there is no restart, no open circuit breaker, and the same number of database connections as before
   limit: P95 below 500 ms, errors below 10 %, 100 customers with two pages a second each
-  refusal: a load that was not delivered as planned is unknown, never a pass
+  refusal: if the planned load was not generated, the result is inconclusive, never a pass
   harm: disruptive
 
 # ------------------------------------------------------------------ Outages
 - id: HD-341
   capability: Outages
-  title: The store keeps working without the stock or the price service, and uses it again when it returns.
+  title: The store stays online while the stock or price service is down, and uses the service again when it is back.
   source: "document, section 5 (inventory stopped, page opened, inventory started); key verification point 2"
   priority: P0
   evidence: >-
-    each service stopped for itself, then both; order look-ups go on, pages mark what is missing, orders are
-    refused; with both stopped pages are refused, and no answer holds a figure; pages are complete again after
-    the return, and nothing else was restarted
+    each service is stopped alone, then both; order look-ups keep working, pages mark what is missing, orders are
+    rejected; with both stopped pages are rejected, and no response contains a stock or price; pages are complete again
+    after recovery, and nothing else was restarted
   limit: 2 s for each answer; complete 30 s after the return
-  refusal: no page shows a figure of a stopped service
+  refusal: no page shows a value from a stopped service
   harm: disruptive
 - id: HD-343
   capability: Outages
@@ -336,34 +333,33 @@ requirements:
   source: "beyond; document, section 1 (the health pages must tell the truth)"
   priority: P1
   evidence: >-
-    every confirmed order is found once, by its number and in the database; stock and prices are unchanged;
-    meanwhile orders and reports are refused, and the stock and price services call themselves unhealthy and get
-    no calls; no service was restarted
+    every confirmed order is found once, by its number and in the database; stock and prices are unchanged; meanwhile
+    orders and reports are rejected, and the stock and price services report themselves as unhealthy and get no calls;
+    no service was restarted
   limit: 0 lost; unhealthy within 10 s; first confirmed order 60 s after the database's return or crash
-  refusal: too few orders before or after make the result unknown
+  refusal: too few orders before or after the fault make the result inconclusive
   harm: destructive
 
 # ------------------------------------------------------------------ Crashes and releases
 - id: HD-361
   capability: Crashes and releases
-  title: When one instance of a service crashes, customers can order again within five seconds, and no confirmed order is lost.
+  title: When one pod of a service crashes, customers can order again within five seconds, and no confirmed order is lost.
   source: beyond
   priority: P0
   evidence: >-
-    ten orders a second while an instance of the gateway, then one of the stock service, is killed; time without
-    orders as two bounds; confirmed orders against the database, at the first success and when all is whole
-    again; reserved pieces equal those of the confirmed orders 20 s later
+    ten orders a second while a gateway pod, then a stock service pod, is killed; downtime is measured as a lower and an
+    upper bound; confirmed orders are compared with the database at the first success and after full recovery; 20 s
+    later the reserved items match the confirmed orders
   limit: 5 s; 0 lost, 0 doubled; the instance is replaced within 60 s
-  refusal: too few orders before, during or after make the result unknown
+  refusal: too few orders before, during or after the fault make the result inconclusive
   harm: disruptive
 - id: HD-363
   capability: Crashes and releases
-  title: A new version is rolled out without one failed request, and a broken version never replaces a working one.
-  source: "beyond; the same sentences as WB-104"
+  title: A new version is rolled out without a failed request, and a broken version never replaces a working one.
+  source: "beyond; worded like WB-104"
   priority: P1
   evidence: >-
-    customers open pages during a rollout of the gateway's next version, and of one that cannot start and is
-    taken back
+    customers open pages during a rollout of the gateway's next version, and of one that cannot start and is rolled back
   limit: 0 failed of at least 3000
   refusal: the broken version gets no request
   harm: disruptive
@@ -375,8 +371,8 @@ requirements:
   source: "document, section 6 (metrics on ports 8000, 8001 and 8002); key verification point 9"
   priority: P1
   evidence: >-
-    over known pages, unknown products, refused and confirmed orders and planned faults each metric grows by
-    exactly these; 200 unknown products add no new series
+    after a known number of pages, unknown products, rejected and confirmed orders and injected faults, each metric has
+    increased by exactly that number; 200 unknown products add no new time series
   limit: no difference
   refusal: a missing metric is never read as zero
   harm: disruptive
@@ -386,16 +382,16 @@ requirements:
   source: "document, section 6 (structured logs; error, warn, correlation); section 4 (logs during the load); key verification point 8"
   priority: P1
   evidence: >-
-    every line of every service has the agreed form; a failed order is an error, a refused one and an opened
-    breaker a warning; a marked customer, order key and token and all passwords are looked for in every line,
-    and so is a word that must be found
+    every log line of every service has the agreed format; a failed order is logged as an error, and a rejected order or
+    opened circuit breaker as a warning; all lines are searched for a recognisable customer, idempotency key and token,
+    for all passwords, and for a marker that must be found
   limit: 0 lines of another form, 0 findings
-  refusal: a page that went well leaves no error
+  refusal: a successful page logs no error
   harm: none
 
 # =====================================================================================================
-# Everything that the owner's document names, and what answers it. An item has a list of ids, or {ids, how} where it is met in another
-# way than the document describes; the report shows `how` beside the verdict (HF-02).
+# Maps each item of the product owner's document, in its wording, to the promises that cover it. An item is a list of
+# ids, or {ids, how} if it is tested differently than the document describes; the report shows `how` with the verdict.
 document:
   scripts:
     wait-for-services.sh: {ids: [HD-101], fallback_tag: hello-dd.readiness}
@@ -431,8 +427,8 @@ document:
     "test_correlation_tracking.py: the correlation id comes back": [HD-201]
     "test_correlation_tracking.py: the correlation id stands in the services' logs": [HD-201]
     product that does not exist: [HD-123]
-    cascade with failure_mode=timeout: {ids: [HD-301, HD-241], how: a token guards the failure modes}
-    ten cascades at once with failure_mode=inventory open the circuit breaker: {ids: [HD-281, HD-301], how: a token guards the failure modes}
+    cascade with failure_mode=timeout: {ids: [HD-301, HD-241], how: the failure modes require a token}
+    ten cascades at once with failure_mode=inventory open the circuit breaker: {ids: [HD-281, HD-301], how: the failure modes require a token}
   4 load and performance:
     "load-test.js: 30 s to 10 users, 60 s to 100, 30 s to 0; two products a visit": {ids: [HD-321], how: "vegeta in place of k6, which ramps up for 90 s and holds the peak for 30 s"}
     95 % of requests below 500 ms: [HD-321]

@@ -1,31 +1,38 @@
-# persys-cloud: catalogue of promises. What breaks them on purpose stands beside the system: support/holdfast_examples/persys_cloud/sabotages.
-# Customers order containers at a gateway, a scheduler places them on servers, an agent on each server runs them, and the platform
-# keeps them running.
-# Words used here
+# The promises of persys-cloud. The sabotages that must break them are in
+# support/holdfast_examples/persys_cloud/sabotages.
+# Customers order containers through a gateway, a scheduler places them on servers, an agent on each server runs them,
+# and the platform keeps them running.
+# A rejected request must change no record and no container. The checks never rely on the platform's response alone.
+# "Customers order 20 times a second" means one new order a second, sent 20 times, because each new one starts a container.
+#
+# Terms:
 #   workload           what a customer has ordered
 #   server             one agent with its container engine
 #   database           etcd
 #   service discovery  CoreDNS, which reads from etcd
-#   limit              business numbers, never scaled. Where one follows from the platform's settings, the formula stands beside it
-#   refusal            what must not happen; where the promise itself is a refusal, what must still be accepted
-#   harm               none | disruptive (something is stopped or a setting changed, and put back)
-# What was refused has changed neither a record nor a container, and the platform's own answer is never the only witness.
-# Where customers order 20 times a second, one order is new each second and is sent 20 times: each new one becomes a container.
+#
+# Keys:
+#   limit     the business limit, never scaled; if it depends on the platform's settings, the formula follows it
+#   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
+#             rejecting something, what must still work
+#   harm      none | disruptive (something is stopped or reconfigured, and then restored)
 
 requirements:
 
 # ------------------------------------------------------------------ Platform readiness
 - id: PC-101
   capability: Platform readiness
-  title: All parts of the platform are ready, and a part that cannot work yet says what is missing.
+  title: All components of the platform are ready, and one that cannot work yet reports what it is missing.
   source: "document, scenario 1 step 1; wait-for-services.sh"
   priority: P0
   evidence:
-    - ready page of every instance, and a real answer of every part (a list of workloads, a DNS query, a read from the database)
-    - no restart since the delivery, no deliberate defect switched on
-    - a scheduler started without the database, and an agent whose engine hangs, stay unready and name it; those that ran before stay ready
+    - the readiness endpoint of every pod, and a real request to every component (a list of workloads, a DNS query, a
+      database read)
+    - no restart since deployment, and no deliberate defect enabled
+    - a scheduler started without the database, and an agent whose container engine hangs, stay unready and report why;
+      pods that were already running stay ready
   limit: 5 s for all answers; ready 15 s after the missing part is back
-  refusal: a part that Kubernetes calls ready but that does not answer counts as not ready
+  refusal: a component that is Ready in Kubernetes but does not respond counts as not ready
   harm: disruptive
 - id: PC-105
   capability: Platform readiness
@@ -33,10 +40,13 @@ requirements:
   source: "document, scenario 1 step 2"
   priority: P0
   evidence:
-    - the list of servers names each one once, active, with the size and labels of its own settings and a fresh heartbeat
-    - its name leads to its address in service discovery, and a workload runs on it
+    - the list of servers names each one once, active, with the size and labels of its own settings and a fresh
+      heartbeat
+    - its name resolves to its address in service discovery, and a workload runs on it
   limit: 10 s after the start of its agent
-  refusal: a registration with a missing field or an impossible size stores nothing; the heartbeat of an unknown server is refused
+  refusal: >-
+    a registration with a missing field or an impossible size stores nothing; the heartbeat of an unknown server is
+    rejected
   harm: none
 
 # ------------------------------------------------------------------ Ordering workloads
@@ -46,7 +56,7 @@ requirements:
   source: "document, scenario 1 steps 3 to 6; basic_workflow; Go suite (id returned, container listed after 10 s)"
   priority: P0
   evidence:
-    - the answer has an id and a server; exactly one container with that id, on that server and on no other
+    - the response has an id and a server; exactly one container with that id, on that server and on no other
     - the ordered port serves the page of the ordered image, and the status is Running
   limit: accepted within 2 s, running and answering within 10 s
   refusal: the same order without a certificate is not accepted
@@ -57,11 +67,12 @@ requirements:
   source: "document, scenario 1 (correct configuration); simple-nginx"
   priority: P0
   evidence:
-    - image, command, variables, ports, volumes, labels and limits are equal in order, record and container
-    - the container itself tells its variables; a file in its volume is still there after a repair
-    - a container that takes more memory than ordered is ended, and its neighbours go on
+    - the image, command, environment variables, ports, volumes, labels and limits are the same in the order, the record
+      and the container
+    - the container reports its own environment variables; a file in its volume survives a repair
+    - a container that exceeds its memory limit is killed, and the others keep running
   limit: no difference
-  refusal: the container has no variable, port, volume or right that was not ordered
+  refusal: the container has no variable, port, volume or privilege that was not ordered
   harm: none
 - id: PC-117
   capability: Ordering workloads
@@ -69,10 +80,11 @@ requirements:
   source: "document, scenario 4 step 4; scenario 3 (several schedulers)"
   priority: P0
   evidence:
-    - one order sent ten times at once through both schedulers, and again later; one record, one container, one start at the engine
-    - all answers name the same workload and server
+    - one order sent ten times at once through both schedulers, and again later; one record, one container, one start at
+      the engine
+    - all responses name the same workload and server
   limit: 1 container
-  refusal: the same id with another content is refused, and the running container stays
+  refusal: the same id with different content is rejected, and the running container stays
   harm: none
 - id: PC-118
   capability: Ordering workloads
@@ -80,8 +92,8 @@ requirements:
   source: "document, objective 4 (life cycle); proper clean-up"
   priority: P0
   evidence:
-    - stopped, nothing runs and the status says so; started again, it answers on the same port
-    - removed, no record, container or volume is left, and its port and its share of the server can be ordered again
+    - after a stop, nothing runs and the status shows it; after a start, the workload responds on the same port
+    - after a removal, no record, container or volume remains, and its port and capacity can be ordered again
   limit: 15 s for each step
   refusal: an unknown workload is "not found"; a second removal changes nothing
   harm: none
@@ -104,30 +116,32 @@ requirements:
   source: "document, scenario 1 steps 6 and 7 (status in etcd, monitoring); scenario 4 step 5"
   priority: P0
   evidence:
-    - answer, record and engine compared for a running, a finished, a failed and a stopped workload, and after changes made at the engine
-    - every change of the record from order to removal; none without a reason, and Completed and Failed are left only when a customer asks
+    - the API response, the record and the container engine are compared for a running, a finished, a failed and a
+      stopped workload, and after changes made at the engine
+    - every change of the record from order to removal has a reason, and a workload leaves Completed or Failed only at a
+      customer's request
   limit: 4 s (monitor interval + 3 s)
   refusal: Running is never shown before the container ran
   harm: none
 - id: PC-401
   capability: Status and output
-  title: A workload that takes long to start is accepted at once, and its progress can be followed.
+  title: A workload that is slow to start is accepted immediately, and the customer can follow its progress.
   source: "document, scenario 4 steps 1 to 3 (immediate response, no HTTP time-outs, status updates)"
   priority: P0
   evidence:
     - 20 orders, among them applications from a repository that takes 30 s to clone and jobs that run for 60 s
     - the status shows the work in progress, and neither Running nor a failure before its end
   limit: accepted within 2 s, none after more than 5 s; 0 time-outs
-  refusal: an order for a server that is away is held or refused with the reason, never accepted and forgotten
+  refusal: an order for a server that is down is queued or rejected with the reason, never accepted and forgotten
   harm: none
 - id: PC-404
   capability: Status and output
-  title: Customers can read what a workload printed and how it ended.
+  title: Customers can read a workload's output and see how it ended.
   source: "document, scenario 4 step 5 (logs and status)"
   priority: P1
   evidence:
-    - the printed lines in their order; Completed, or Failed with the exit code
-    - 5 MB of output are cut, marked as cut, and leave the record small
+    - the output lines are in order; the status is Completed, or Failed with the exit code
+    - 5 MB of output is truncated and marked as such, so the record stays small
   limit: visible within 5 s; record of 16 KiB at most
   refusal: the output of one workload never appears under another
   harm: none
@@ -135,23 +149,25 @@ requirements:
 # ------------------------------------------------------------------ Trusted connections
 - id: PC-201
   capability: Trusted connections
-  title: The gateway answers only clients with a valid certificate of the platform.
+  title: The gateway serves only clients with a valid certificate issued by the platform.
   source: "document, scenario 2 steps 1 and 5"
   priority: P0
   evidence:
-    - no certificate, self-signed, of another authority, expired, for servers only, and no encryption at all; each on a new connection
-    - the gateway counts each refusal with its reason, and no request reaches the scheduler
+    - clients connect with no certificate, a self-signed one, one from another CA, an expired one, a server-only one,
+      and without TLS, each on a new connection
+    - the gateway counts each rejection with its reason, and no request reaches the scheduler
   limit: refused within 2 s
-  refusal: a valid certificate is answered beside them
+  refusal: a client with a valid certificate is still served
   harm: none
 - id: PC-202
   capability: Trusted connections
-  title: A false gateway or scheduler is recognised and receives no data.
+  title: A fake gateway or scheduler is detected and receives no data.
   source: "document, scenario 2 steps 1 and 2"
   priority: P0
   evidence:
     - the certificates of gateway and schedulers are valid for their names and for no other
-    - service discovery names a false scheduler (other authority, other name); not one byte of a request reaches it, and a real one gets the order
+    - service discovery lists a fake scheduler (wrong CA, wrong name); not one byte of a request reaches it, and a real
+      one gets the order
   limit: answer within 5 s
   refusal: an order is never sent over a connection that was not verified
   harm: disruptive
@@ -161,8 +177,10 @@ requirements:
   source: "document, scenario 2 steps 2 and 5"
   priority: P0
   evidence:
-    - direct calls without certificate, with a foreign or expired one, and with a customer's valid one; nothing is stored
-    - the scheduler's open port knows no workloads; a customer who sends a forged client name is logged under the real one
+    - direct calls without certificate, with an untrusted or expired one, and with a customer's valid one; nothing is
+      stored
+    - the scheduler's open port has no workload API; a customer who sends a forged client name is logged under the real
+      one
   limit: refused within 2 s
   refusal: the same order through the gateway is accepted
   harm: none
@@ -172,11 +190,12 @@ requirements:
   source: "document, scenario 2 steps 3 and 5 (HMAC)"
   priority: P0
   evidence:
-    - commands, registrations and heartbeats without signature, with a wrong key, or with another body, path, method or addressee than signed
-    - no container, no record; each counted with its reason
-    - the scheduler's real commands are valid by the suite's own calculation
+    - commands, registrations and heartbeats without signature, with a wrong key, or with another body, path, method or
+      recipient than was signed
+    - no container or record is created; each rejection is counted with its reason
+    - holdfast independently verifies the signatures of the scheduler's real commands
   limit: refused within 1 s
-  refusal: a server cannot speak for another one; a message signed correctly is obeyed
+  refusal: a server cannot impersonate another; a correctly signed message is accepted
   harm: none
 - id: PC-206
   capability: Trusted connections
@@ -184,10 +203,10 @@ requirements:
   source: "document, scenario 2 step 3"
   priority: P0
   evidence:
-    - the same bytes sent again; signed too early, too late, and before the agent's restart
-    - the first one took effect once
+    - a command is replayed byte for byte; others are signed too early, too late, or before the agent's restart
+    - the original command took effect once
   limit: 10 s (signature window), 0.5 s more or less
-  refusal: a command just inside the time is obeyed
+  refusal: a command just inside the signature window is accepted
   harm: disruptive
 
 # ------------------------------------------------------------------ GitHub sign-in
@@ -197,21 +216,22 @@ requirements:
   source: "document, scenario 2 step 4 (OAuth)"
   priority: P0
   evidence:
-    - from the link to the platform's token; the list of repositories equals the one of the GitHub stand-in
-    - the stand-in counts one permission, one exchange, one look at the user; no answer holds a token of GitHub
+    - the OAuth flow runs from the sign-in link to the platform's token; the list of repositories matches that of the
+      mock GitHub
+    - the mock counts one authorisation, one token exchange and one user lookup; no response contains a GitHub token
   limit: 5 s for the whole sign-in
-  refusal: without the token the list stays closed
+  refusal: without the token, access to the list is denied
   harm: none
 - id: PC-222
   capability: GitHub sign-in
-  title: Forged, expired and reused sign-ins are refused.
+  title: Forged, expired and reused sign-ins are rejected.
   source: "document, scenario 2 steps 4 and 5"
   priority: P1
   evidence:
-    - return from GitHub with an unknown, missing, used or expired state, or a bad code; no token is made
-    - platform token altered, expired, unsigned, or signed with another key or for another issuer; GitHub is not asked
+    - an OAuth callback with an unknown, missing, used or expired state, or a bad code; no token is issued
+    - platform token altered, expired, unsigned, or signed with another key or for another issuer; GitHub is not called
   limit: refused within 2 s
-  refusal: a good sign-in beside them works
+  refusal: a valid sign-in still works
   harm: none
 
 # ------------------------------------------------------------------ Scheduler discovery
@@ -221,10 +241,11 @@ requirements:
   source: "document, scenario 3 steps 1 and 2 (CoreDNS with etcd)"
   priority: P1
   evidence:
-    - names and addresses found by DNS equal the running schedulers, both ways, and each address accepts a verified connection
-    - after an orderly end, after a scheduler has stopped dead, and after a change of the entry in the database
+    - names and addresses found by DNS match the running schedulers exactly, and each address accepts a verified
+      connection
+    - checked after a graceful shutdown, after a crash, and after a change of the entry in the database
   limit: 3 s after an orderly end, 8 s after a crash (announcement lease + DNS cache + 1 s)
-  refusal: an unknown name is answered as unknown
+  refusal: a query for an unknown name reports that it does not exist
   harm: disruptive
 - id: PC-303
   capability: Scheduler discovery
@@ -232,10 +253,10 @@ requirements:
   source: "document, scenario 3 step 3 (schedulers discovered automatically)"
   priority: P0
   evidence:
-    - the gateway lists exactly the announced addresses, and one of them answers the next order
-    - the log of the DNS server shows the gateway's questions
+    - the gateway lists exactly the registered addresses, and one of them handles the next order
+    - the log of the DNS server shows the gateway's queries
   limit: 7 s (discovery interval + DNS cache + 3 s)
-  refusal: the configured address is not used while service discovery answers
+  refusal: the configured address is not used while service discovery works
   harm: none
 - id: PC-304
   capability: Scheduler discovery
@@ -254,10 +275,10 @@ requirements:
   source: "document, scenario 3 step 4 (several schedulers handled correctly)"
   priority: P1
   evidence:
-    - at each of 100 looks exactly one scheduler is the leader, and the database names the same one
-    - a stopped container is started once, even when a frozen leader wakes up again
+    - in each of 100 polls exactly one scheduler is the leader, and the database names the same one
+    - a stopped container is started once, even when a frozen leader resumes
   limit: new leader within 6 s (leader lease + 2 s); never two that act
-  refusal: a former leader does not act on what it knew
+  refusal: a former leader does not act on stale state
   harm: disruptive
 - id: PC-306
   capability: Scheduler discovery
@@ -265,10 +286,11 @@ requirements:
   source: "document, scenario 3 step 5 (fallback to configured address)"
   priority: P1
   evidence:
-    - customers order 20 times a second while DNS is away and all schedulers are replaced, and while DNS answers and knows no name
-    - the gateway says which source it uses; every accepted order is there afterwards
+    - customers order 20 times a second while DNS is down and all schedulers are replaced, and while DNS responds but
+      has no records
+    - the gateway reports which source it uses; every accepted order is there afterwards
   limit: 5 s without an accepted order; discovery in use again after 7 s (as PC-303)
-  refusal: with neither DNS nor a configured address every order is refused within 5 s, and the gateway stays up
+  refusal: with neither DNS nor a configured address every order is rejected within 5 s, and the gateway stays up
   harm: disruptive
 
 # ------------------------------------------------------------------ Self-healing
@@ -278,10 +300,11 @@ requirements:
   source: "document, scenario 5 steps 1 to 4; reconciliation; reconciliation time"
   priority: P0
   evidence:
-    - the ordered port, asked all the time; from the loss to the first answer that holds, for each kind of loss
-    - the new container has the same image, variables, ports and volumes, and the record tells the repair
+    - the workload's port is polled continuously; for each kind of fault, the time until it responds steadily again is
+      measured
+    - the new container has the same image, variables, ports and volumes, and the record shows the repair
   limit: 13 s (monitor interval + repair interval + 10 s)
-  refusal: the engine's own restart function is off, so it was the platform
+  refusal: the container engine's restart policy is off, so only the platform can have made the repair
   harm: none
 - id: PC-503
   capability: Self-healing
@@ -289,10 +312,11 @@ requirements:
   source: "document, scenario 1 step 7 (reconciliation if needed); scenario 5"
   priority: P1
   evidence:
-    - same container and start time through five repair cycles, a removal, and a restart of the agent; one foreign container has a similar name
-    - the record of the healthy workload shows no repair and no failed one
+    - same container and start time through five reconciliation cycles, a removal, and a restart of the agent; one
+      unmanaged container has a similar name
+    - the record of the healthy workload shows no repair attempt
   limit: five repair cycles (10 s)
-  refusal: a workload lost in the same time is repaired, so self-healing was at work
+  refusal: a workload that fails during the same period is repaired, which proves that self-healing was active
   harm: disruptive
 - id: PC-505
   capability: Self-healing
@@ -300,7 +324,8 @@ requirements:
   source: "document, scenario 5 step 5 and error handling; scenario 6 step 1"
   priority: P1
   evidence:
-    - unknown image, unknown branch, and a program that ends at once; attempts and pauses counted at the engine, or at the agent
+    - unknown image, unknown branch, and a program that exits immediately; attempts and back-off delays are counted at
+      the engine, or at the agent
     - the reason names the image, the branch or the exit code; other workloads start in their usual time meanwhile
   limit: 5 repairs after growing pauses (3 attempts for an image); Failed within 60 s
   refusal: after that nothing is started for 20 s, until a customer asks for it
@@ -311,8 +336,9 @@ requirements:
   source: "document, scenario 5 (reconciliation statistics); reconciliation time"
   priority: P1
   evidence:
-    - three planned losses; each kind of repair has risen by exactly their number, errors by none
-    - the stated durations agree with the suite's own within 2 s
+    - three workloads are made to fail; each repair counter increases by exactly the number of such faults, and the
+      error counter does not
+    - the reported durations are within 2 s of holdfast's measurements
   limit: equal numbers
   refusal: healthy workloads count neither as repairs nor as errors
   harm: none
@@ -322,7 +348,8 @@ requirements:
   source: "document, scenario 5 step 5; scenario 4 (background execution)"
   priority: P1
   evidence:
-    - agent restarted, engine restarted, whole server replaced; each with running workloads, and eleven that wait for their clones
+    - agent restarted, engine restarted, whole server replaced; each with running workloads, and eleven that wait for a
+      Git clone
     - one container for each workload; those on other servers were not restarted
   limit: 60 s
   refusal: no workload counts as finished or removed because its container was missing for a moment
@@ -331,73 +358,78 @@ requirements:
 # ------------------------------------------------------------------ Refused orders
 - id: PC-601
   capability: Refused orders
-  title: A faulty order is refused with the reason, changes nothing and disturbs no other customer.
+  title: An invalid order is rejected with the reason, changes nothing and does not affect other customers.
   source: "document, scenario 6 step 1; error_handling (error response, system stability)"
   priority: P0
   evidence:
-    - missing name or image, unknown kind or field, bad port, broken JSON, impossible size, folder of the server as volume, privileged application, too long
-    - the answer names the field, in the common form, without paths, addresses or program text
-    - 20 faulty requests a second beside 5 good ones; the good ones are as quick as without them
+    - missing name or image, unknown kind or field, bad port, broken JSON, impossible size, host path as volume,
+      privileged application, too long
+    - the response names the field, in the standard error format, without paths, addresses or source code
+    - 20 invalid requests a second run alongside 5 valid ones, and do not slow them down
   limit: refused within 1 s; 0 failed good requests in 15 s
-  refusal: the correct order beside each faulty one is accepted
+  refusal: the valid counterpart of each invalid order is accepted
   harm: none
 - id: PC-602
   capability: Refused orders
-  title: Text in an order is never executed on the platform's own servers.
+  title: Commands hidden in an order are never executed on the platform's own servers.
   source: "beyond; document, plan phase 4 (security tests)"
   priority: P1
   evidence:
-    - shell characters, options and line breaks in name, command, variables, branch, repository address and folder
-    - files and addresses named in that text are neither made nor called
+    - shell metacharacters, options and line breaks in name, command, variables, branch, repository address and folder
+    - no file named in that text is created, and no address in it is called
   limit: none of them
-  refusal: the same text run inside the customer's own container leaves its trace there, so the search works
+  refusal: >-
+    the same text run inside the customer's own container leaves its trace there, which proves that the detection works
   harm: none
 
 # ------------------------------------------------------------------ Outages and updates
 - id: PC-509
   capability: Outages and updates
-  title: Workloads of a lost server move to another one, and none runs twice when it returns.
+  title: When a server fails, its workloads move to another one, and none runs twice after it returns.
   source: "document, scenario 6 step 3 (agent unavailable); scenario 5 step 5"
   priority: P1
   evidence:
-    - the server is shown as inactive and its workloads as unknown; then they run and answer elsewhere, and new ones start there
-    - what fits only the lost server waits and says so
-    - after the return one container for each workload, on the server that the record names
+    - the server is shown as inactive and its workloads as unknown; then they run and respond elsewhere, and new ones
+      start there
+    - a workload that fits only the failed server is shown as waiting
+    - after recovery one container for each workload, on the server that the record names
   limit: shown within 10 s, running elsewhere within 26 s (6 s of silence + 2 s, and the time to start); no duplicate 15 s after the return
-  refusal: a short silence, and a loss of the database, move nothing
+  refusal: neither a short gap in heartbeats nor a database outage moves any workload
   harm: disruptive
 - id: PC-621
   capability: Outages and updates
-  title: During a network failure customers get an answer within five seconds, and no order is lost or doubled.
+  title: During a network failure, customers get a response within five seconds, and no order is lost or duplicated.
   source: "document, scenario 6 step 2"
   priority: P1
   evidence:
-    - the scheduler in use frozen for 10 s; the way to one server cut for 20 s; both seen to have worked
+    - the scheduler in use frozen for 10 s; the connection to one server cut for 20 s; the effect of both faults is
+      verified
     - every accepted order has one record and one container afterwards
   limit: every answer within 5 s; orders work 10 s after the end, and waiting workloads run 20 s after it
-  refusal: no order that was refused runs
+  refusal: no order that was rejected runs
   harm: disruptive
 - id: PC-623
   capability: Outages and updates
-  title: When the platform's database fails, running workloads go on and no accepted order is lost.
+  title: When the platform's database fails, workloads keep running and no accepted order is lost.
   source: "document, scenario 6 step 4 (etcd failures)"
   priority: P1
   evidence:
-    - database killed, and away for 20 s, while customers order 20 times a second; containers keep running and answering, nothing is repaired blindly
+    - database killed, and down for 20 s, while customers order 20 times a second; containers keep running and
+      responding, and nothing is repaired without the database
     - every accepted order is there and runs at the first success and after a restart of schedulers and database
   limit: every answer within 5 s; orders work 15 s after the return; 0 lost
-  refusal: orders are refused with the reason meanwhile, and none of these runs later
+  refusal: orders are rejected with the reason meanwhile, and none of these runs later
   harm: disruptive
 - id: PC-710
   capability: Outages and updates
-  title: The gateway and the schedulers can be updated without one failed request.
+  title: The gateway and the schedulers can be updated without a failed request.
   source: "beyond; document, plan phase 4 (production-like)"
   priority: P1
   evidence:
-    - 50 requests a second, on new and on kept connections, while every instance is replaced
-    - a request that is being sent when its instance ends is completed
+    - 50 requests a second, on new and on keep-alive connections, while every pod is replaced
+    - a request that is in flight when its pod terminates is completed
   limit: 0 failed of at least 1500
-  refusal: an update in which no instance changed proves nothing
+  refusal: an update in which no pod changed proves nothing
   harm: disruptive
 
 # ------------------------------------------------------------------ Capacity
@@ -407,20 +439,21 @@ requirements:
   source: "document, scenario 1 step 4 (scheduling)"
   priority: P0
   evidence:
-    - labels that one server has, and a port that is taken on the other; record, engine and the scheduler's log agree
+    - workloads ask for labels that only one server has, and for a port that is taken on the other; the record, the
+      container engine and the scheduler's log agree on the placement
   limit: decided within 2 s
-  refusal: what no server offers is refused with the reason for each server
+  refusal: an order that no server can satisfy is rejected, with the reason for each server
   harm: none
 - id: PC-652
   capability: Capacity
-  title: No server takes more workloads than it has room for, even when many are ordered at once.
+  title: No server accepts more workloads than it has capacity for, even when many are ordered at once.
   source: "document, scenario 6 step 5 (resource exhaustion)"
   priority: P1
   evidence:
-    - 20 large orders at once through both schedulers where 8 have room; exactly 8 are accepted and run
-    - the sum of ordered processors and memory stays within each server's size at every change of the database
+    - 20 large orders at once through both schedulers where 8 fit; exactly 8 are accepted and run
+    - the sum of ordered CPUs and memory stays within each server's size at every change of the database
   limit: 0 overbooked moments; freed room can be used within 15 s
-  refusal: the others are refused with what is short on which server; a smaller one still fits
+  refusal: the others are rejected with the resource that each server lacks; a smaller one still fits
   harm: none
 - id: PC-654
   capability: Capacity
@@ -428,7 +461,7 @@ requirements:
   source: "document, scenario 7 step 5 (scaling)"
   priority: P1
   evidence:
-    - 30 equal workloads on two servers; a third server joins while customers go on ordering
+    - 30 identical workloads on two servers; a third server joins while customers keep ordering
   limit: difference of 4 at most; first workload on the new server within 15 s
   refusal: an inactive server gets none
   harm: disruptive
@@ -440,10 +473,12 @@ requirements:
   source: "document, performance criteria; scenario 7 steps 1 and 3"
   priority: P1
   evidence:
-    - 20 orders at once; 30 a minute for two minutes, of all three kinds; each counted until it runs, each kind by itself
-    - the platform's own figures and the engines show the same numbers
+    - 20 orders at once; 30 a minute for two minutes, of all three kinds; each is tracked until it runs, and each kind
+      is counted separately
+    - the platform's own metrics and the engines show the same numbers
   limit: "> 10 a minute, > 95 % success"
-  refusal: a kind that the platform does not know is refused at once; slow repositories do not hold up single containers
+  refusal: >-
+    a kind that the platform does not know is rejected at once; slow repositories do not hold up single containers
   harm: none
 - id: PC-703
   capability: Speed under load
@@ -451,18 +486,20 @@ requirements:
   source: "document, performance criteria (response time < 5 s); scenario 7 step 4"
   priority: P0
   evidence:
-    - at least 1000 requests over all pages of the gateway, each sent at its planned time; percentiles for each page
+    - at least 1000 requests over all endpoints of the gateway, each sent at its scheduled time; percentiles for each
+      endpoint
   limit: 5 s and 1 s
-  refusal: a single slower answer is named with its request number
+  refusal: any slower response is reported with its request id
   harm: none
 - id: PC-707
   capability: Speed under load
-  title: Memory and other resources stay within their limits under load and are free again afterwards.
+  title: Memory and other resources stay within their limits under load, and are released afterwards.
   source: "document, performance criteria (resource usage, no memory leaks); scenario 7 step 2"
   priority: P1
   evidence:
-    - memory, processor time, open files, threads, disk and database size before, during and 60 s after
-    - 200 times ordered, printed and removed, after a warm-up; the last 50 calls compared with the first 50
+    - memory, CPU time, open files, threads, disk and database size before, during and 60 s after
+    - 200 workloads are ordered, print output and are removed, after a warm-up; the last 50 calls compared with the
+      first 50
   limit: memory 20 % above the warm level at most; files, threads and records back to the start; last calls 20 % or 50 ms slower at most
   refusal: a series with gaps of more than 10 s proves nothing
   harm: none
@@ -470,40 +507,42 @@ requirements:
 # ------------------------------------------------------------------ Monitoring and logs
 - id: PC-213
   capability: Monitoring and logs
-  title: Every refused access is in the logs, and no password or key ever is.
+  title: Every denied access attempt is logged, and the logs never contain a password or key.
   source: "document, scenario 2 (authentication errors logged); comprehensive logging"
   priority: P1
   evidence:
-    - one line for each kind of refusal (certificate, caller, signature, sign-in), with its reason
-    - search for every secret of the platform, plain and encoded, in all logs and answers; the report masks each of them
+    - one line for each kind of rejection (certificate, caller, signature, sign-in), with its reason
+    - search for every secret of the platform, plain and encoded, in all logs and responses; the report masks each of
+      them
   limit: line within 2 s; 0 secrets
-  refusal: a planted value is found in its container and in no log, so the search works
+  refusal: a planted value is found in its container and in no log, which proves that the search works
   harm: none
 - id: PC-801
   capability: Monitoring and logs
-  title: Dashboards show the real numbers of requests, workloads and repairs.
+  title: The platform's metrics show the true numbers of requests, workloads and repairs.
   source: "document, scenario 1 (monitoring); key metrics"
   priority: P0
   evidence:
-    - figures of all parts before and after a known number of requests, workloads and repairs
+    - metrics of all components before and after a known number of requests, workloads and repairs
     - 200 workloads add no new series
   limit: equal numbers; answer within 2 s
-  refusal: a missing figure is a failure, not a zero
+  refusal: a missing metric is a failure, not a zero
   harm: none
 - id: PC-802
   capability: Monitoring and logs
-  title: One order can be followed through the logs of all parts by its request number.
+  title: An order can be followed through the logs of all components by its request ID.
   source: "document, reliability criteria (comprehensive logging, clear errors)"
   priority: P1
   evidence:
-    - an accepted, a refused and a repaired workload in the logs of gateway, scheduler and agent, in order of time
-    - every line of the run can be read; a healthy run has no error
+    - an accepted, a rejected and a repaired workload in the logs of gateway, scheduler and agent, in chronological
+      order
+    - every line of the run can be parsed; a healthy run has no error
   limit: 5 s
-  refusal: a number that is not acceptable is replaced, not copied
+  refusal: an invalid request id is replaced, not propagated
   harm: none
 
-# Everything that the owner's document names, and what answers it. An item has a list of ids, or {ids, how} where it is met in another
-# way than the document describes; the report shows `how` beside the verdict (HF-02).
+# Maps each item of the product owner's document, in its wording, to the promises that cover it. An item is a list of
+# ids, or {ids, how} if it is tested differently than the document describes; the report shows `how` with the verdict.
 document:
   objectives:
     full system integration: [PC-111]
@@ -514,7 +553,7 @@ document:
     error handling: [PC-601, PC-621]
     performance under load: [PC-702, PC-703]
   architecture:
-    test client persys-cli: {ids: [PC-111], how: "the suite is the client, with a customer's certificate"}
+    test client persys-cli: {ids: [PC-111], how: "holdfast is the client, with a customer's certificate"}
     API gateway with mTLS: [PC-201]
     prow scheduler with CoreDNS: [PC-302, PC-303]
     persys-agent with HMAC: [PC-205]
@@ -612,23 +651,23 @@ document:
   approaches:
     docker-compose.test.yml with its services:
       ids: [PC-101]
-      how: "the same services are delivered to Kubernetes"
+      how: "the same services are deployed to Kubernetes"
       untested: "Docker Compose is not supported"
     test runner as a Deployment with API_GATEWAY_URL and PROW_SCHEDULER_URL:
       ids: [HF-12]
-      how: the suite runs as a Job in the cluster, and has both addresses from the profile; outside of it these variables win
+      how: holdfast runs as a Job in the cluster, and takes both addresses from the profile; outside the cluster these variables override it
     wait-for-services.sh: {ids: [PC-101], fallback_tag: persys-cloud.readiness}
     test-suite.sh:
-      how: "one command delivers the platform, runs everything and cleans up"
+      how: "one command deploys the platform, runs everything and cleans up"
       includes: scripts
       fallback_tag: persys-cloud.all
-    seven scripts that can each be run alone: {ids: [HF-08], how: "one selection for each scenario, the lists under `scripts`"}
+    seven scripts that can each be run alone: {ids: [HF-08], how: "each scenario has a tag, listed under `scripts`"}
     Go suite, order returns an id: [PC-111]
     Go suite, container listed ten seconds after the order: [PC-111]
   test data:
     simple-nginx with port 8080 to 80: {ids: [PC-111, PC-112], how: "a small web image of our own on port 20080; 8080 belongs to the agent"}
     complex-app with DB_HOST and API_KEY: [PC-119]
-    git-repo with branch main: {ids: [PC-119], how: "a repository in the GitHub stand-in"}
+    git-repo with branch main: {ids: [PC-119], how: "a repository in the mock GitHub"}
     steps of basic_workflow: [PC-111, PC-651, PC-114]
     steps of reconciliation: [PC-501]
     steps of error_handling: [PC-601]
@@ -642,7 +681,7 @@ document:
   test report:
     run id, time stamp, duration: [HF-03]
     each scenario with status, duration and figures: [HF-02, HF-03]
-    totals and overall status: {ids: [HF-01], how: "one failed scenario makes the run failed; the document's sample calls such a run passed"}
+    totals and overall status: {ids: [HF-01], how: "one failed scenario fails the run; the document's sample calls such a run passed"}
   plan:
     phase 1, environment, basic workflow, authentication, simple client: [PC-101, PC-111, PC-201]
     phase 2, reconciliation, error handling, benchmarks, reporting: [PC-501, PC-601, PC-702, HF-03]
@@ -651,7 +690,7 @@ document:
       untested: "the workflow and the action have never run on GitHub"
     phase 3, notifications of results:
       ids: [HF-13]
-      how: "a summary for pull requests, and a web address that is called with the verdict"
+      how: "a summary for pull requests, and a webhook that receives the verdict"
       untested: "a real pull request or chat service; the tests post to a local server"
     phase 3, dashboards: {ids: [HF-13], how: "the report's history of runs"}
     phase 4, chaos tests: [PC-304, PC-509, PC-621, PC-623]

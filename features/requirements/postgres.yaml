@@ -1,53 +1,53 @@
-# Any PostgreSQL: catalogue of promises. Nothing but a profile is needed; the writers are the suite's own, in a table of
-# their own.
-# Words used here
-#   leader    the database that takes writes; copy: one that follows it
-#   evidence  what independent observation proves the promise
-#   limit     the usual one; a profile may change it (`limits`), with a reason, and the report says so
-#   harm      none | disruptive (undone afterwards, runs alone) | destructive (data is lost if the promise is broken)
-#   judged_by where one fault serves several promises: words of the Then steps that judge this one; the lowest id wins
-#   formerly  the name of an earlier scenario, by which --name still selects this promise -> the name of today's
-# Where confirmed writes are not copied, no fault is injected unless the profile allows the loss of data (`allow`).
+# The promises of any PostgreSQL. They need only a profile: holdfast writes with its own clients, to its own table.
+# If acknowledged writes are not replicated, no fault is injected unless the profile allows data loss (`allow`).
+# Scenario names and steps call the primary the "leader", and a replica a "copy".
+#
+# Keys:
+#   evidence  the independent observations that prove the promise
+#   limit     the default; a profile may override it (`limits`) with a reason, which the report shows
+#   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
+#   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins
+#   formerly  old scenario name -> current name; --name still selects this promise by the old name
 
 requirements:
 
 # ------------------------------------------------------------------ Normal operation
 - id: PG-101
   capability: Normal operation
-  title: One database leads, all others copy it, and everybody who is asked names the same leader.
+  title: The database has exactly one primary, all other servers are its replicas, and all agree on which is the primary.
   priority: P0
   evidence: >-
-    what each database says of itself and of the others; the address for writes leads to the leader and to nobody
-    else, also through a pooler; labels and the record of whatever fails it over name it, too, where there are such
+    each member reports its own role and its peers; the write endpoint reaches only the primary, also through a pooler;
+    pod labels and the failover manager's record, where they exist, name the same primary
   limit: none
   harm: none
 - id: PG-110
   capability: Normal operation
-  title: A copy is never more than ten seconds behind in normal operation, and the backup that was agreed exists.
+  title: In normal operation no replica is more than ten seconds behind, and the agreed backup exists.
   priority: P2
   evidence: >-
-    a write that was just confirmed is read on every copy; the time of the last good backup, where the profile says
-    who makes backups
+    a newly acknowledged write is read from every replica; the time of the last successful backup is checked if the
+    profile says what makes the backups
   limit: 10 s; the age of a backup as the profile has it
   harm: none
 - id: PG-112
   capability: Normal operation
-  title: A copy that stays away cannot fill the leader's disk.
+  title: A replica that stays down cannot cause the primary's disk to fill up.
   priority: P1
   evidence: >-
-    the replication slots that nothing would drop or expire, in use or not, and max_slot_wal_keep_size and
-    wal_keep_size against the size of the volume that has the WAL
+    replication slots, active or not, that would never be dropped or expire; max_slot_wal_keep_size and wal_keep_size
+    compared with the size of the WAL volume
   limit: none
   harm: none
 
 # ------------------------------------------------------------------ Failover
 - id: PG-102
   capability: Failover
-  title: Data can be saved again within 30 seconds after the leader is killed.
+  title: The database accepts writes again within 30 seconds after its primary is killed.
   priority: P0
   evidence: >-
-    writers inside the cluster that begin each write at its planned time, on a new connection to the address for
-    writes; another leader, or the same one restarted, and the report says which
+    clients inside the cluster start each write on schedule, on a new connection to the write endpoint; the report says
+    whether a replica was promoted or the primary restarted
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
   judged_by: [accepts new data again]
@@ -58,9 +58,9 @@ requirements:
       Saving goes on and nothing is lost when the leading database is killed without warning
 - id: PG-103
   capability: Failover
-  title: When the leader does not answer any more, another database takes over.
+  title: When the database primary stops responding, a replica takes over.
   priority: P0
-  evidence: as PG-102; the former leader copies the new one when it is back
+  evidence: as PG-102; the old primary rejoins as a replica of the new one
   limit: 30 s
   harm: disruptive
   judged_by: [accepts new data again, another database leads, is complete again]
@@ -69,11 +69,11 @@ requirements:
       Another database takes over when the leader hangs, and only one leads
 - id: PG-104
   capability: Failover
-  title: Every confirmed write is stored exactly once in every database, even after the old leader has come back.
+  title: Every confirmed write is stored exactly once on every database server, even after the old primary has rejoined.
   priority: P0
   evidence: >-
-    the settings by which writes are confirmed, for every database and every role that may log in; no unlogged table;
-    what the writers were told beside what each database has, when all are back, and after a last restart of all of them
+    the commit settings of every database and login role are checked, and no table is unlogged; acknowledged writes are
+    compared with each member's rows once all have recovered, and again after a final restart of all members
   limit: none lost, doubled or altered, of at least 200 before and 200 after the failure
   harm: disruptive
   judged_by: [is complete again, is still there]
@@ -86,9 +86,9 @@ requirements:
       Another database takes over when the leader hangs, and only one leads
 - id: PG-105
   capability: Failover
-  title: Two databases never take writes at the same time.
+  title: The database never has two primaries that accept writes at the same time.
   priority: P0
-  evidence: who confirmed which write, and on which timeline
+  evidence: each write records which member acknowledged it, and on which timeline
   limit: not for a moment
   harm: disruptive
   judged_by: [never more than one]
@@ -97,92 +97,96 @@ requirements:
       Another database takes over when the leader hangs, and only one leads
 - id: PG-106
   capability: Failover
-  title: A planned change of the leader interrupts writes for five seconds at most.
+  title: A planned switchover to a new primary interrupts writes for at most five seconds.
   priority: P1
-  evidence: as PG-102, while Patroni or CloudNativePG is asked for the change
+  evidence: as PG-102, during a switchover by Patroni or CloudNativePG
   limit: 5 s
   harm: disruptive
 - id: PG-107
   capability: Failover
-  title: The loss of a copy interrupts writes for ten seconds at most.
+  title: Losing a replica interrupts writes for at most ten seconds.
   priority: P1
-  evidence: as PG-102; the copy that stops is the one that writes wait for, if there is such a one
+  evidence: as PG-102; the fault hits the synchronous replica, if there is one
   limit: 10 s
   harm: disruptive
 
 # ------------------------------------------------------------------ Outages
 - id: PG-108
   capability: Outages
-  title: Writes go on within 45 seconds when the leader's machine loses its power or its network, and none is missing afterwards.
+  title: When the primary's node loses power or network, writes resume within 45 seconds, and no confirmed write is lost.
   priority: P0
   evidence: >-
-    as PG-102 and PG-104, with writers on the lost machine itself; where the machines are not holdfast's, the system's
-    pods on that node are cut off instead
+    as PG-102 and PG-104, with clients on the lost node too; where holdfast does not control the nodes, it isolates the
+    system's pods on that node instead
   limit: 45 s
   harm: destructive
 - id: PG-109
   capability: Outages
-  title: Every database keeps its data on a disk of its own, and has it again after a restart of everything.
+  title: Every database server has its own disk, and keeps its data when all servers restart at once.
   priority: P0
-  evidence: the folder of the data lies on a claim that no other database uses; as PG-104 after all were killed at once
+  evidence: >-
+    the data directory is on a PersistentVolumeClaim that no other member uses; writes are read back as in PG-104 after
+    all members are killed at once
   limit: 180 s
   harm: destructive
 - id: PG-113
   capability: Outages
-  title: A leader that is cut off from the others stops confirming writes, and none is lost.
+  title: A primary that is cut off from the other database servers stops confirming writes, and no confirmed write is lost.
   priority: P0
   evidence: >-
-    the packets of the leader's pod to its peers and the API server are dropped; a writer on its node keeps its
-    connection to it; as PG-104
+    packets from the primary's pod to its peers and the API server are dropped; a client on the same node stays
+    connected to it; writes are read back as in PG-104
   limit: 45 s; none lost
   harm: disruptive
 - id: PG-114
   capability: Outages
-  title: Writes go on within 30 seconds when the leader's machine is emptied for maintenance, and maintenance is not blocked.
+  title: The primary's node can be drained for maintenance, and writes resume within 30 seconds.
   priority: P0
-  evidence: cordon and eviction; as PG-102 and PG-104
+  evidence: the node is cordoned and pods are evicted; measured as in PG-102 and PG-104
   limit: 30 s; empty in 5 min
   harm: disruptive
 
 # ------------------------------------------------------------------ Outside the cluster
 - id: PG-117
   capability: Outside the cluster
-  title: The address of a database outside the cluster leads to its leader, whose settings keep confirmed writes.
+  title: The address of an external database points to its primary, which is configured not to lose confirmed writes.
   priority: P0
   evidence: >-
-    who answers on twelve new connections from inside the cluster; fsync and synchronous_commit for every database and
-    every role that may log in; no unlogged table in a database that the account may open. How the provider copies
-    the data is not visible
+    the role of the server behind each of twelve new connections from inside the cluster; fsync and synchronous_commit
+    for every database and login role; no unlogged table in any database that the account can open; holdfast cannot see
+    how the provider replicates the data
   limit: none
   harm: none
 
 # ------------------------------------------------------------------ Without failover
 - id: PG-111
   capability: Without failover
-  title: A database without failover takes writes again within 60 seconds after a crash, and has all that it confirmed.
+  title: A database without failover accepts writes again within 60 seconds after a crash, and loses no confirmed write.
   priority: P0
-  evidence: the settings and the volume, as PG-104 and PG-109; SIGKILL to the only server, or to the leader; writers as PG-102
+  evidence: >-
+    the settings and the volume are checked as in PG-104 and PG-109; the only server, or the primary, gets SIGKILL;
+    clients write as in PG-102
   limit: 60 s; none lost, of at least 200 before and 200 after the failure
   harm: disruptive
 
 # ------------------------------------------------------------------ Provider's failover
 - id: PG-115
   capability: Provider's failover
-  title: After its provider's failover, the database takes writes again in the promised time, and has all that it confirmed.
+  title: After a failover by its provider, the database accepts writes again within the agreed time, and loses no confirmed write.
   priority: P0
   evidence: >-
-    the owner's command (`fail_over`), then another server behind the same address; writers as PG-102, whose writes are
-    read back at that address
+    after the team's `fail_over` command, a different server responds at the same address; clients write as in PG-102,
+    and their writes are read back at that address
   limit: the profile's `back_within_s`; none lost, of at least 200 before and 200 after the failover
   harm: disruptive
 
 # ------------------------------------------------------------------ Backups
 - id: PG-116
   capability: Backups
-  title: The backup is restored in the agreed time, and has everything that was confirmed until the agreed time before.
+  title: The backup can be restored within the agreed time, with no more than the agreed data loss.
   priority: P0
   evidence: >-
-    a fenced copy from the archive as it was at one moment takes a write; its rows against the writer's confirmed ones;
-    the backup's schedule or archive_timeout
+    the archive, as of one moment, is restored into an isolated server, which must accept a write; its rows are compared
+    with the acknowledged writes; the backup schedule or archive_timeout is checked
   limit: the profile's RTO and RPO
   harm: disruptive

@@ -1,17 +1,18 @@
-# Any queue or log of messages, whatever its technology: catalogue of promises. The keys are those of postgres.yaml.
-# holdfast sends to a queue or topic of its own, which has the settings of the team's.
+# The promises of any message queue or log. postgres.yaml explains the keys.
+# holdfast publishes to its own queue or topic, which has the same settings as the team's.
 
 requirements:
 - id: QU-101
   capability: Normal operation
-  title: Every queue server is there, and no accepted message would be lost with one of them.
+  title: Every message broker is running, and losing one of them would not lose an accepted message.
   priority: P0
-  evidence: what every member says; the replicas and the durability of the queues or topics that the profile names
+  evidence: >-
+    the status that each broker reports; the replication and durability settings of the queues or topics in the profile
   limit: none
   harm: none
 - id: QU-102
   capability: Failover
-  title: Messages are accepted again within 30 seconds after the leading queue server crashes or hangs.
+  title: The queue accepts messages again within 30 seconds after its leader broker crashes or hangs.
   priority: P0
   evidence: open-loop producers inside the cluster; the fault hits the leader of their queue or partition
   limit: 30 s, seen by the producers as a lower and an upper bound
@@ -19,15 +20,17 @@ requirements:
   judged_by: [accepts messages again]
 - id: QU-103
   capability: Failover
-  title: Every accepted message is delivered at least once, also after all queue servers were lost at once.
+  title: Every accepted message is delivered at least once, even after all brokers fail at the same time.
   priority: P0
-  evidence: the settings; the history of confirmations, deliveries and acknowledgements, and what is left to read
+  evidence: >-
+    the durability settings; the history of publisher confirms, deliveries and consumer acknowledgements; the messages
+    that remain unread
   limit: none lost, of at least 200 before and 200 after the failure; repeats are counted, and break nothing
   harm: destructive
   judged_by: [is complete again, at least once]
 - id: QU-104
   capability: Failover
-  title: Readers get messages again within 60 seconds, and in the order in which they were accepted.
+  title: After a broker fails, consumers receive messages again within 60 seconds, in the order in which they were accepted.
   priority: P1
   evidence: >-
     one consumer; the longest time without a new message in any partition; a message that was confirmed before another
@@ -37,15 +40,15 @@ requirements:
   judged_by: [get messages again, in the order]
 - id: QU-105
   capability: Outages
-  title: A queue server that is cut off from the others stops accepting messages, and none is lost.
+  title: A broker that is cut off from the others stops accepting messages, and no accepted message is lost.
   priority: P0
-  evidence: the packets of the leader's pod to its peers are dropped; a producer on its node keeps its connection to it
+  evidence: packets from the leader's pod to its peers are dropped; a producer on the same node stays connected to it
   limit: 45 s; none lost
   harm: disruptive
 - id: QU-106
   capability: Outages
-  title: Messages go on within 30 seconds when the leading queue server's machine is emptied for maintenance.
+  title: When the leader broker's node is drained for maintenance, the queue accepts messages again within 30 seconds.
   priority: P1
-  evidence: cordon and eviction; as QU-102 and QU-103
+  evidence: the node is cordoned and pods are evicted; measured as in QU-102 and QU-103
   limit: 30 s; empty in 5 min
   harm: disruptive

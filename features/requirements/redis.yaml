@@ -1,41 +1,36 @@
-# Any Redis, or what has come out of it: catalogue of promises. Nothing but a profile is needed; the writers are the suite's
-# own, under keys of their own. In Cluster mode those lie in one shard, which is the one that is hit.
-# Words used here
-#   leader    the server that takes writes, which Redis itself calls master; copy: one that follows it
-#   watcher   a Sentinel, which makes another server the leader
-#   evidence  what independent observation proves the promise
-#   limit     the usual one; a profile may change it (`limits`), with a reason, and the report says so
-#   harm      as in postgres.yaml
-#   judged_by, formerly  as in postgres.yaml
-# After a crash a server without append-only file comes back empty or with its last snapshot, and its copies follow. Then
-# the scenarios stop nothing unless the profile allows the loss of data (`allow`).
+# The promises of any Redis or Redis fork. They need only a profile: holdfast writes with its own clients, to its own
+# keys. In Cluster mode those keys are all in one shard, and the faults target that shard.
+# A server without an append-only file restarts from a crash empty or with its last snapshot, and its replicas then sync
+# from it. In that case no server is stopped unless the profile allows data loss (`allow`).
+# Scenario names and steps call the primary the "leader", a replica a "copy", and a Sentinel a "watcher".
+# postgres.yaml explains the keys of this file.
 
 requirements:
 
 # ------------------------------------------------------------------ Normal operation
 - id: RD-101
   capability: Normal operation
-  title: One cache server leads, all others copy it, and every watcher names it.
+  title: The cache has exactly one primary, all other servers are its replicas, and every Sentinel agrees.
   priority: P0
-  evidence: the role of every server; what each watcher answers, and whether enough of them can agree
+  evidence: the role of every server; the primary that each Sentinel reports, and whether the Sentinels have a quorum
   limit: none
   harm: none
 - id: RD-107
   capability: Normal operation
-  title: Nothing is thrown away for want of memory in normal operation.
+  title: In normal operation the cache never discards data to free memory.
   priority: P1
-  evidence: the counters of every server, its limit and its policy, after something new was saved
+  evidence: each server's eviction counters, memory limit and eviction policy, read after a new write
   limit: no key, and a megabyte of room
   harm: none
 
 # ------------------------------------------------------------------ Failover
 - id: RD-102
   capability: Failover
-  title: Data can be saved again within 30 seconds after the leader is killed.
+  title: The cache accepts writes again within 30 seconds after its primary is killed.
   priority: P0
   evidence: >-
-    writers inside the cluster that find the leader before each write as programs do; the limit holds for accepted
-    writes, and the report says how many of them no copy had
+    clients inside the cluster look up the primary before each write, as applications do; the limit applies to accepted
+    writes, and the report says how many of them had reached no replica
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
   judged_by: [accepts new data again]
@@ -46,9 +41,9 @@ requirements:
       The cache accepts new data again and nothing is lost when its leader is killed without warning
 - id: RD-103
   capability: Failover
-  title: When the leader does not answer any more, another server takes over, and the old one copies it when it is back.
+  title: When the cache primary stops responding, a replica takes over, and the old primary later rejoins as a replica.
   priority: P0
-  evidence: as RD-102; every watcher names the same other server
+  evidence: as RD-102; every Sentinel reports the same new primary
   limit: 30 s, and 60 s until everybody copies the new leader
   harm: disruptive
   judged_by: [accepts new data again, another cache server leads, is complete again]
@@ -57,11 +52,11 @@ requirements:
       Another cache server takes over when the leader hangs, and nothing is lost
 - id: RD-104
   capability: Failover
-  title: Everything that was confirmed with a copy is still there, even after the old leader has come back.
+  title: Every write that a replica has confirmed is still in the cache, even after the old primary has rejoined.
   priority: P0
   evidence: >-
-    every server has an append-only file; each write is confirmed when a copy has it, and is looked for on every
-    server afterwards
+    every server has an append-only file; a write counts as acknowledged once a replica has it, and is read back from
+    every server afterwards
   limit: none lost, of at least 200 before and 200 after the failure
   harm: disruptive
   judged_by: [is complete again, is still there]
@@ -74,67 +69,68 @@ requirements:
       Another cache server takes over when the leader hangs, and nothing is lost
 - id: RD-105
   capability: Failover
-  title: A value survives the restart of the server that holds it.
+  title: A cached value survives a restart of the server that holds it.
   priority: P0
-  evidence: its content and the rest of its lifetime on every server, after the loss of each of them
+  evidence: the value and its remaining TTL are read from every server, after each server has failed in turn
   limit: 60 s for each server
   harm: disruptive
 - id: RD-106
   capability: Failover
-  title: The loss of one watcher changes nothing, and the others still let another server take over.
+  title: The cache still fails over to a replica while one Sentinel is down.
   priority: P1
-  evidence: as RD-103, while one watcher is away
+  evidence: as RD-103, while one Sentinel is down
   limit: 30 s
   harm: disruptive
 - id: RD-109
   capability: Failover
-  title: After all servers and watchers were lost at once there is one leader again, with the data.
+  title: After all cache servers and Sentinels fail at once, the cache recovers with one primary and its data.
   priority: P0
-  evidence: SIGKILL to all of them together; then as RD-101 and RD-104
+  evidence: all servers and Sentinels get SIGKILL together; then checked as in RD-101 and RD-104
   limit: 120 s
   harm: destructive
 - id: RD-110
   capability: Failover
-  title: A leader that is cut off from the others stops confirming writes.
+  title: A primary that is cut off from the other cache servers stops confirming writes.
   priority: P1
-  evidence: the packets of the leader's pod to its peers are dropped; a writer on its node keeps its connection to it
+  evidence: packets from the primary's pod to its peers are dropped; a client on the same node stays connected to it
   limit: 15 s
   harm: disruptive
 - id: RD-111
   capability: Failover
-  title: Writes go on within 30 seconds when the leader's machine is emptied for maintenance.
+  title: When the cache primary's node is drained for maintenance, writes resume within 30 seconds.
   priority: P1
-  evidence: cordon and eviction; as RD-102 and RD-104
+  evidence: the node is cordoned and pods are evicted; measured as in RD-102 and RD-104
   limit: 30 s; empty in 5 min
   harm: disruptive
 
 # ------------------------------------------------------------------ Outside the cluster
 - id: RD-113
   capability: Outside the cluster
-  title: The address of a cache outside the cluster leads to its leader, and another server or a disk has its data.
+  title: The address of an external cache points to its primary, whose data is also on a replica or on disk.
   priority: P0
   evidence: >-
-    who answers on eight new connections from inside the cluster; a replica in sync, or an append-only file, by INFO.
-    Whether the provider promotes that replica is not visible
+    the role of the server behind each of eight new connections from inside the cluster; INFO shows an in-sync replica
+    or an append-only file; holdfast cannot see whether the provider would promote that replica
   limit: none
   harm: none
 
 # ------------------------------------------------------------------ Without failover
 - id: RD-108
   capability: Without failover
-  title: A cache without failover answers again within 30 seconds after a crash, and has all that it confirmed.
+  title: A cache without failover responds again within 30 seconds after a crash, and keeps its confirmed writes.
   priority: P0
-  evidence: an append-only file on a volume; SIGKILL to the only server, or to the leader; writers as RD-102
+  evidence: >-
+    there is an append-only file on a volume; the only server, or the primary, gets SIGKILL; clients write as in RD-102
   limit: 30 s; none lost, or without `appendfsync always` those of the last 2 s, which the report then says
   harm: disruptive
 
 # ------------------------------------------------------------------ Provider's failover
 - id: RD-112
   capability: Provider's failover
-  title: After its provider's failover, the cache takes writes again in the promised time.
+  title: After a failover by its provider, the cache accepts writes again within the agreed time.
   priority: P0
   evidence: >-
-    the owner's command (`fail_over`), then another run_id or role behind the same address; writers as RD-102, whose
-    writes are read back at that address
+    after the team's `fail_over` command, the server at the same address has a different run_id or role; clients write
+    as in RD-102, and their writes are read back at that address
   limit: the profile's `back_within_s`; what was lost is counted, and it must not come back empty
   harm: disruptive

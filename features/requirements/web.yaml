@@ -1,128 +1,131 @@
-# web: catalogue of promises of any website on Kubernetes, behind a Service or an entrance of the cluster. Nothing but a profile is
-# needed: an address, and the workloads that serve it. WB-107 needs to know how customers have something confirmed (key `journey`
-# or `write`), WB-111 which stores it depends on (key `uses`), WB-115 its jobs and workers (key `background`), and WB-116
-# how customers sign in (key `sign_in`).
-# Words used here
+# The promises of any website on Kubernetes, behind a Service or an ingress. They need only a profile with the address
+# and the workloads that serve it. Four promises need more of the profile:
+#   WB-107  how customers save something (`journey` or `write`)
+#   WB-111  the stores that the website depends on (`uses`)
+#   WB-115  its jobs and workers (`background`)
+#   WB-116  how customers sign in (`sign_in`)
+# Traffic is open-loop: each request is sent on schedule, whatever happens to the others.
+#
+# Keys:
 #   source    `general` = a promise that every website makes to its customers
-#   evidence  what independent observation proves the promise
-#   limit     business limit; a profile may change it, with a reason
-#   refusal   the negative twin that must be refused
-#   harm      none | disruptive (undone afterwards, runs alone) | destructive (a machine is lost)
-# "instance" = one of several running copies of a program, "customers" come at a rate of their own, whatever the others get.
+#   evidence  the independent observations that prove the promise
+#   limit     the default; a profile may override it (`limits`) with a reason, which the report shows
+#   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
+#             rejecting something, what must still work
+#   harm      none | disruptive (runs alone, and is reverted) | destructive (a node is lost)
 
 requirements:
 
 # ------------------------------------------------------------------ Reached
 - id: WB-101
   capability: Reached
-  title: Customers get an answer under the public address through every entrance.
+  title: Customers can reach the website at its public address through every ingress.
   source: general
   priority: P0
   evidence: >-
-    every entrance of the cluster asked for the page by the public name; the page has the words that the profile names
+    the page is requested by its public host name through every ingress, and must contain the text given in the profile
   limit: 2 s
-  refusal: an error page is never called an answer, whatever its status
+  refusal: an error page never counts as a success, whatever its status code
   harm: none
 - id: WB-110
   capability: Reached
-  title: Browsers trust the website, and will for two more weeks.
+  title: Browsers trust the website's certificate, and it is valid for at least two more weeks.
   source: general
   priority: P0
   evidence: >-
-    chain, name and end of the certificate at every entrance, verified against Mozilla's authorities; the profile may name
-    a private authority (key `authority`); only for an https address; revocation is not checked
+    the certificate's chain, host name and expiry date are verified at every ingress, against Mozilla's CA bundle; the
+    profile may name a private CA (key `authority`); only for an https address; revocation is not checked
   limit: 14 days
-  refusal: a certificate that has expired, has another name or comes from an unknown authority
+  refusal: a certificate that has expired, is for another host name or comes from an unknown CA
   harm: none
 
 # ------------------------------------------------------------------ Not interrupted
 - id: WB-102
   capability: Not interrupted
-  title: No customer is turned away when one instance is shut down.
+  title: No customer request fails when one of the website's pods is shut down.
   source: general
   priority: P0
   evidence: >-
-    customers from the first instance on that leaves until the last one is replaced, and on until they are 3000; more of
-    them come while that lasts, and fewer than 100 in that time prove nothing
+    requests run from when the first pod terminates until the last is replaced, and continue until 3000 have been sent;
+    the rate is raised during the replacement, and fewer than 100 requests in that time is inconclusive
   limit: 0 failed of at least 3000
   harm: disruptive
 - id: WB-103
   capability: Not interrupted
-  title: Hardly anybody notices when an instance is killed.
+  title: Almost no customer request fails when one of the website's pods is killed.
   source: general
   priority: P0
-  evidence: as WB-102; the share is that of the customers who come at a steady pace
+  evidence: as WB-102; the failure rate counts only the requests that are sent at the steady rate
   limit: 1 % failed at most, no gap over one second
   harm: disruptive
 - id: WB-104
   capability: Not interrupted
-  title: A new version is rolled out without one failed request, and one that cannot work never takes over.
+  title: A new version is rolled out without a failed request, and a broken version never replaces a working one.
   source: general
   priority: P0
   evidence: >-
-    every workload that serves the website made anew, one after the other; a version with an image that does not exist;
-    customers come as in WB-102, also while the release is taken back
+    each workload of the website is rolled out in turn; the broken version has an image that does not exist; requests
+    run as in WB-102, also during the rollback
   limit: 0 failed of at least 3000
   harm: disruptive
 - id: WB-105
   capability: Not interrupted
-  title: An instance that hangs is taken out of service and comes back.
+  title: A website pod that hangs stops receiving requests, and then recovers.
   source: general
   priority: P1
-  evidence: >-
-    processes of one instance frozen; not possible where the server is process 1 of its container
+  evidence: the processes of one pod are frozen; not possible if the server is PID 1 of its container
   limit: 10 s until it gets no more requests, 60 s until it serves again
   harm: disruptive
 - id: WB-106
   capability: Not interrupted
-  title: Customers are served again within 60 seconds when a machine is lost.
+  title: Customers are served again within 60 seconds after a node fails.
   source: general
   priority: P1
   evidence: >-
-    the power of a machine that carries an instance is cut; customers come through each entrance that is left; where
-    the machines are not holdfast's, the system's pods on that node are cut off instead
+    a node that runs one of the website's pods is powered off; requests go through each remaining ingress; where
+    holdfast does not control the nodes, it isolates the system's pods on that node instead
   limit: 60 s
   harm: destructive
 - id: WB-108
   capability: Not interrupted
-  title: Maintenance takes one instance at a time.
+  title: Maintenance can stop only one of the website's pods at a time.
   source: general
   priority: P1
-  evidence: evictions of two instances at once
+  evidence: the eviction of two pods is requested at once
   limit: none
-  refusal: the second one, until the first is replaced
+  refusal: the second eviction is rejected until the first pod is replaced
   harm: disruptive
 - id: WB-111
   capability: Not interrupted
-  title: The website works again by itself within 30 seconds after its database or cache is back, and is not restarted meanwhile.
+  title: The website recovers by itself, without a restart, within 30 seconds after its database or cache is back.
   source: general
   priority: P0
   evidence: >-
-    customers come while the primary of each store that it `uses` crashes, or its provider fails it over; the store is
-    back when a writer of the suite's own is confirmed again; restart counts of the website's pods
+    requests run while the primary of each store in `uses` crashes, or its provider fails it over; the store counts as
+    recovered when it acknowledges holdfast's writes again; the restart counts of the website's pods are compared
   limit: 30 s; 0 restarts
   harm: disruptive
 - id: WB-112
   capability: Not interrupted
-  title: While its database, its cache or the name service is silent, customers get an answer instead of waiting.
+  title: When the database, the cache or DNS stops responding, the website does not leave customers waiting.
   source: general
   priority: P1
   evidence: >-
-    the packets between the website's pods and each store that it `uses`, or the name service, are dropped; customers
-    wait up to 20 s for each answer; at night also with packets lost and delayed
+    packets between the website's pods and each store in `uses`, or DNS, are dropped; each request waits up to 20 s for
+    a response; nightly runs also test packet loss and latency
   limit: 10 s; served again 30 s afterwards
   harm: disruptive
 - id: WB-113
   capability: Not interrupted
-  title: No customer is turned away when a machine is emptied for maintenance.
+  title: No customer request fails when a node is drained for maintenance.
   source: general
   priority: P0
-  evidence: cordon and eviction of a node that carries an instance
+  evidence: a node that runs one of the website's pods is cordoned, and pods are evicted
   limit: 0 failed of at least 3000; empty in 5 min
   harm: disruptive
 - id: WB-114
   capability: Not interrupted
-  title: Customers are served again within 60 seconds when a zone is lost.
+  title: Customers are served again within 60 seconds after an availability zone fails.
   source: general
   priority: P1
   evidence: every pod of the system in one zone is cut off; skipped where there is only one zone
@@ -132,39 +135,39 @@ requirements:
 # ------------------------------------------------------------------ Kept
 - id: WB-107
   capability: Kept
-  title: Everything that was confirmed to a customer is there afterwards, exactly once.
+  title: Everything that the website has confirmed to a customer is still stored after a failure, exactly once.
   source: general
   priority: P0
-  evidence: >-
-    things written as the profile says it, each looked for again through the website itself
+  evidence: records are created as the profile describes, and each is read back through the website
   limit: 0 lost, 0 doubled, of at least 200 before and 200 after
   harm: disruptive
 - id: WB-115
   capability: Kept
-  title: Work that was accepted is done in the promised time, exactly once, also when a worker crashes or a new version is released.
+  title: Every accepted background job finishes on time and exactly once, even if a worker crashes or a new version is released.
   source: general
   priority: P0
   evidence: >-
-    jobs started as the profile says it, each followed to its result through the website itself; one was seen running
-    when the workers were killed or told to stop
+    jobs are started as the profile describes, and each is polled through the website until it has a result; one was
+    observed running when the workers were killed or shut down
   limit: 60 s for each job; 0 lost, 0 doubled
   harm: disruptive
 - id: WB-116
   capability: Kept
-  title: Customers stay signed in when an instance is lost or a new version is released.
+  title: Customers stay signed in when a pod is killed or a new version is released.
   source: general
   priority: P1
   evidence: >-
-    ten customers with sessions of their own ask for a page that a stranger is refused, before and after; none signs in again
+    before and after the fault, ten customers with separate sessions request a page that needs a sign-in; none of them
+    signs in again
   limit: 0 signed out
   harm: disruptive
 
 # ------------------------------------------------------------------ Large enough
 - id: WB-109
   capability: Large enough
-  title: The website grows with the demand and gives back what it does not need.
+  title: The website scales up when demand rises, and scales down again afterwards.
   source: general
   priority: P2
-  evidence: load from inside the cluster until one instance more is due; only where there is an autoscaler
+  evidence: load is generated inside the cluster until the autoscaler should add a pod; only if there is an autoscaler
   limit: 2 min until it has grown, 5 min until it is small again
   harm: disruptive
