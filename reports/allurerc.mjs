@@ -1,5 +1,5 @@
 // Configuration of the report, read by support/holdfast/report/report.py, which sets the variables used here.
-// Allure 3 ignores categories.json among the results: the categories stand here.
+// Allure 3 ignores categories.json in the results folder, so the categories are defined here.
 const { HOLDFAST_REPORT_NAME, HOLDFAST_REPORT_OUTPUT, HOLDFAST_REPORT_HISTORY, HOLDFAST_REPORT_APPEND } = process.env;
 
 export default {
@@ -7,8 +7,8 @@ export default {
   output: HOLDFAST_REPORT_OUTPUT,
   historyPath: HOLDFAST_REPORT_HISTORY,
   appendHistory: Boolean(HOLDFAST_REPORT_APPEND), // false when the same results are rendered again
-  historyLimit: 30, // runs: about a month of nightly ones; more makes the report large and tells nothing new
-  // The path above each scenario, its description and its tags say these already; the last joins two attempts.
+  historyLimit: 30, // about a month of nightly runs; more would only make the report larger
+  // Each scenario's path, description and tags already show these. "circumstances" only serves to match reruns.
   hideLabels: ["framework", "language", "epic", "feature", "story", "subject", "requirement", "circumstances"],
   plugins: {
     awesome: {
