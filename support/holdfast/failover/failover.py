@@ -402,7 +402,7 @@ def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Jud
         ("second pod lost", second.lost.name),
         ("seconds between the failures", f"{second.at.after - incident.fault:.1f}"),
         ("proof of the second failure", second.injection.proof),
-        ("led last", "final primary".join(incident.led_after())),
+        ("final primary", " in term ".join(incident.led_after())),
     ]
     causes = incident.blame(limit / 2)  # each takeover may take half of the limit
     return incident.judge(limit, second.at, causes, figures, after="the second loss")

@@ -63,7 +63,7 @@ def test_sales_and_new_connections_must_be_served_in_time(
     judged = seen_by(failover([*attempts(SALES, sales), *attempts(DIRECT, direct)])).judge(30)
     assert judged.verdict.kind == verdict
     assert cause in "\n".join(judged.causes)
-    assert dict(judged.figures)["led after"] == "db-1 on timeline 5"
+    assert dict(judged.figures)["primary after"] == "db-1 on timeline 5"
 
 
 @pytest.mark.parametrize(("away", "verdict"), [(20.0, "kept"), (44.0, "broken")])
@@ -82,6 +82,7 @@ def test_recovery_from_a_second_failure_is_timed_from_that_failure() -> None:
     judged = judge_second(seen_by(failover(attempts(SALES, 35.0))), second, 30)
     assert judged.verdict.kept
     assert dict(judged.figures)["downtime of customers"] == "24.40 to 25.05 s"
+    assert dict(judged.figures)["final primary"] == "db-1 in term 5"
 
 
 def test_enough_customers_must_be_served_after_the_moment_that_counts(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -150,7 +151,7 @@ def test_failed_requests_are_reported_when_only_a_delay_is_expected() -> None:
     ]
     incident = happened(Incident(NO_WORLD, customers(away), None))
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))
-    assert "customers got nothing: 504" in mismatch(served.grew_by(0.45, 0.75), served.waits(incident))
+    assert "requests failed: 504" in mismatch(served.grew_by(0.45, 0.75), served.waits(incident))
 
 
 def test_the_slowest_kind_of_traffic_decides_the_recovery_time() -> None:
