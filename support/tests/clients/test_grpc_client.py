@@ -60,28 +60,36 @@ def address() -> Iterator[str]:
     served.stop(0)
 
 
+@pytest.fixture
+def closed_address() -> Iterator[str]:
+    """Yield an address that refuses connections: its port is reserved, but nothing listens."""
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{reserved.getsockname()[1]}"
+
+
 def calls(*numbers: int) -> Sequence[HttpRequest]:
     return [HttpRequest("", "GetListing", {"id": number}) for number in numbers]
 
 
-def test_grpc_responses_are_mapped_to_http_responses(address: str) -> None:
+def test_grpc_responses_are_mapped_to_http_responses(address: str, closed_address: str) -> None:
     service = GrpcService(Here(), f"http://{address}", api.DESCRIPTIONS, api.SERVICE, "run")
     found, missing = service.send_all(calls(5, 6))
     assert (found.status, found.json_field("listing.title"), found.json_field("listing.price")) == (200, "Lamp", 0.0)
     assert found.request_id == found.sent_id
     assert missing.status == 404
     assert cause_of(missing) == 'NOT_FOUND (with the message "There is no such listing.")'
-    nobody = GrpcService(Here(), "http://127.0.0.1:9", api.DESCRIPTIONS, api.SERVICE, "run")
+    nobody = GrpcService(Here(), f"http://{closed_address}", api.DESCRIPTIONS, api.SERVICE, "run")
     assert "not connected" in nobody.ask(calls(5)[0]).error
 
 
-def test_a_server_that_reports_every_service_as_ready_is_not_trusted(address: str) -> None:
+def test_a_server_that_reports_every_service_as_ready_is_not_trusted(address: str, closed_address: str) -> None:
     assert grpc_health.say(Here(), address, 5) == "SERVING"
-    assert "calls itself ready although it is not" in grpc_health.trouble(Here(), address, 5)
-    assert "not connected" in grpc_health.trouble(Here(), "127.0.0.1:9", 5)
+    assert "reports SERVING even for a service that does not exist" in grpc_health.trouble(Here(), address, 5)
+    assert "not connected" in grpc_health.trouble(Here(), closed_address, 5)
 
 
 def test_an_unresponsive_server_is_reported_as_a_timeout() -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         trouble = grpc_health.trouble(Here(), f"127.0.0.1:{silent.getsockname()[1]}", 0.05)
-    assert trouble == "the health answer came too late: none within 0.05 s"
+    assert trouble == "the gRPC health check did not respond within 0.05 s"

@@ -299,7 +299,7 @@ def test_a_later_worker_uses_the_same_cluster_as_the_first(home: Path, far: Stub
 
 def test_halt_names_the_cluster_that_it_used(home: Path, far: Stub, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["halt", "--kubeconfig", "../far", "--context", "far"]) == ExitCode.OK
-    assert capsys.readouterr().out == f"no fault is open in context far at {far.server}\n"
+    assert capsys.readouterr().out == f"no fault is active in context far at {far.server}\n"
 
 
 @pytest.mark.parametrize("words", [["--context", "far", "status"], ["status", "--context=far"]])
@@ -365,8 +365,8 @@ def test_up_and_down_use_the_lab_cluster_and_up_names_the_one_for_other_commands
     own = commands.own_platform()
     assert own.name == "embedded"
     assert commands.elsewhere(own) == (
-        f"Other commands go to another cluster (context far at {far.server}, because ~/.kube/config says so). "
-        "HOLDFAST_PLATFORM=embedded chooses this one."
+        f"Other commands use another cluster (context far at {far.server}, because ~/.kube/config says so). "
+        "Set HOLDFAST_PLATFORM=embedded to use this one."
     )
     far.write(home / ".kube/config", current=False)
     (home / "state/kubeconfig").unlink()
@@ -374,7 +374,7 @@ def test_up_and_down_use_the_lab_cluster_and_up_names_the_one_for_other_commands
     os.environ["HOLDFAST_PLATFORM"] = "embedded"
     assert commands.elsewhere(own) == ""
     os.environ["HOLDFAST_PLATFORM"] = "existing"
-    with pytest.raises(Refusal, match="neither makes nor removes"):
+    with pytest.raises(Refusal, match="only creates and removes its own local clusters"):
         commands.own_platform()
 
 

@@ -208,7 +208,7 @@ def test_a_switchover_is_proved_by_the_new_primary() -> None:
 
     cluster.answer = answer
     injection = runner(cluster).inject(PatroniSwitchover(PLACE, "db-0", "db-1", leads=lambda: leader[0]), within=0.1)
-    assert injection.proof == "db-1 leads instead of db-0"
+    assert injection.proof == "db-1 has replaced db-0 as the primary"
 
 
 GOOD = ["flags", "slave", "master-link-status", "ok"]
@@ -269,9 +269,9 @@ def test_diverging_rows_are_proved_and_written_only_to_a_primary() -> None:
     told = ["f", "", "10"]
     cluster.answer = lambda pod, command: ExecResult(f"{told.pop(0)}\n", "", 0)
     injection = runner(cluster).inject(DatabaseDiverged(PLACE, "shop", "probe.ledger", "hf:l", 10), alongside=True)
-    assert injection.proof == "shop/db-0 has 10 rows of its own"
+    assert injection.proof == "shop/db-0 has 10 diverging rows"
     cluster.answer = lambda pod, command: ExecResult("t\n", "", 0)
-    with pytest.raises(FaultFailed, match="follows already"):
+    with pytest.raises(FaultFailed, match="is already a replica"):
         DatabaseDiverged(PLACE, "shop", "probe.ledger", "hf:l", 10).precheck(cluster.as_cluster())
 
 

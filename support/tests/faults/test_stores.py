@@ -41,7 +41,7 @@ def test_an_emptied_cache_must_have_lost_its_data(*, forgets: bool) -> None:
     fault = CacheFlushed("shop", "redis-0", tell)
     fault.inject(CLUSTER)
     if forgets:
-        assert "has forgotten" in fault.verify_injected(CLUSTER, 0)
+        assert "has been emptied" in fault.verify_injected(CLUSTER, 0)
     else:
         with pytest.raises(FaultFailed):
             fault.verify_injected(CLUSTER, 0)

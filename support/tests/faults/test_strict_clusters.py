@@ -167,7 +167,7 @@ def test_with_only_fargate_nodes_what_needs_the_observer_is_skipped():
     api.put(
         "nodes", "a", metadata={"labels": {"kubernetes.io/os": "linux", "eks.amazonaws.com/compute-type": "fargate"}}
     )
-    with pytest.raises(Skipped, match=r"Fargate.*add one"):
+    with pytest.raises(Skipped, match=r"Fargate.*add a regular Linux node"):
         agents.install(api.cluster(), Source(), [], 1.0)
     assert api.mutating == []
     api.put("nodes", "b", metadata={"labels": {"kubernetes.io/os": "linux"}})

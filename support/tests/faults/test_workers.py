@@ -24,7 +24,7 @@ def test_killing_a_child_leaves_its_container_running() -> None:
     fault.precheck(cluster.as_cluster())
     fault.inject(cluster.as_cluster())
     assert "kill -KILL 17" in cluster.commands[0][1][-1]
-    assert "the container goes on" in fault.verify_injected(cluster.as_cluster(), 1)
+    assert "the container is still running" in fault.verify_injected(cluster.as_cluster(), 1)
 
 
 def test_a_container_that_ended_with_the_child_is_no_proof() -> None:
@@ -39,7 +39,7 @@ def test_a_container_that_ended_with_the_child_is_no_proof() -> None:
     fault = ChildKilled(PLACE, 17)
     fault.precheck(cluster.as_cluster())
     cluster.answer = answer
-    with pytest.raises(FaultFailed, match="has ended with its child"):
+    with pytest.raises(FaultFailed, match="also ended the container"):
         fault.verify_injected(cluster.as_cluster(), 1)
 
 

@@ -200,7 +200,7 @@ def test_a_store_that_never_recovers_takes_its_longest_limit(story: Story, write
     story.strike()
     with raises_explained(Broken, headline="did not accept.*data.*in time"):
         story.writes_again(writes)
-    with raises_explained(Broken, headline=r"not follow again.*waited .*began \d+ s after"):
+    with raises_explained(Broken, headline=r"not rejoined as a replica.*waited .*began \d+ s after"):
         story.complete(whole)
     assert story.time >= whole
     with raises_explained(Unknown, headline="database.*not all.*read"):
@@ -223,7 +223,7 @@ def test_a_data_check_alone_also_waits_only_for_the_longest_limit(story: Story) 
 def without_a_member(story: Story) -> None:
     story.missing = lambda at: at > 0
     story.strike()
-    with raises_explained(Broken, headline="does not follow again"):
+    with raises_explained(Broken, headline="has not rejoined as a replica"):
         story.complete()
 
 

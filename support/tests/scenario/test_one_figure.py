@@ -96,7 +96,10 @@ def test_an_outage_knows_how_many_requests_failed(report, judged, away, failed):
 def test_requests_that_only_hang_are_not_reported_as_failures(report):
     rows = report(crash(slow(slow(attempts(SALES), FAULT, 3), FAULT + 20, 2))).rows
     told = [(row.another, published.figure_of(row).partition(" for ")[0]) for row in rows]
-    assert told == [(False, "no request failed, but answers hung"), (True, "no request failed, but answers hung")]
+    assert told == [
+        (False, "no request failed, but responses stalled"),
+        (True, "no request failed, but responses stalled"),
+    ]
 
 
 def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(report):

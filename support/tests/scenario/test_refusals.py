@@ -36,9 +36,9 @@ def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", con
     [
         (attempt(201), "a second name was accepted: POST /x"),
         (attempt(201, consequence="two have one name"), "two have one name"),
-        (attempt(400), "a second name was answered 400, which is no refusal because the name is taken"),
-        (attempt(409, "{}"), "a second name was answered 409, which is no refusal"),
-        (attempt(409, path="/sale"), "was answered 409"),
+        (attempt(400), "a second name returned 400, but should have been rejected because the name is taken"),
+        (attempt(409, "{}"), "a second name returned 409, but should have been rejected"),
+        (attempt(409, path="/sale"), "returned 409"),
         (InvalidRequests("Taking a name", []), "not attempted"),
     ],
 )
@@ -53,7 +53,7 @@ def test_side_effects_are_reported_and_unchecked_ones_are_inconclusive() -> None
     demand_unchanged(InvalidRequests("Taking a name", [], list))
     with raises_explained(Broken, headline="Taking a name.*changed"):
         demand_unchanged(InvalidRequests("Taking a name", [], lambda: ["1 row is new"]))
-    with raises_explained(Unknown, headline="no step has noted"):
+    with raises_explained(Unknown, headline="no earlier step took a snapshot"):
         demand_unchanged(attempt(409))
 
 
@@ -67,7 +67,7 @@ def test_a_table_may_list_only_known_mistakes(table: Any) -> None:
     ("sentence", "words"),
     [
         ("The price service did not answer in time.", ""),
-        ("Error 502", "without a clear sentence"),
+        ("Error 502", "without a clear error message"),
         ("The service at 10.0.0.7:8002 has failed.", "technical details (10.0.0.7:8002)"),
         ("ClientError was raised by the price service.", "technical details (ClientError)"),
         ("The call of get_price() has failed.", "technical details (get_price())"),
@@ -79,4 +79,4 @@ def test_a_refusal_is_explained_without_technical_details(sentence: str, words: 
     assert words in mismatch(is_explained(), asked)
     assert is_explained().matches(asked) == (not words)
     nameless = CustomerRequests([HttpResponse("POST", "/x", 502, json.dumps(told), sent_id="r2")])
-    assert "without its number" in mismatch(is_explained(), nameless)
+    assert "without the request ID" in mismatch(is_explained(), nameless)

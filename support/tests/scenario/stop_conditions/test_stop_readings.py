@@ -209,13 +209,13 @@ def test_profile_check_reads_each_condition_once(
     three = profile_of(queue=well | {"above": 2}, typo=well | {"query": "qeue"}, shut=well | {"token": "no/token"})
     found = tried(fitting(three), cluster, PLATFORM, observer)
     assert found.exit_code == ExitCode.USAGE
-    assert [difference.partition(", so a run would break nothing")[0] for difference in found.differences] == [
+    assert [difference.partition(", so a run would inject no faults")[0] for difference in found.differences] == [
         'stop_when: "queue" was 3, above its limit of 2',
         'stop_when: "typo" could not be read',
         'stop_when: "shut" could not be read',
     ]
     assert tried(fitting(three), cluster, PLATFORM, "--read-only").tried == [
-        "The stop conditions were not tried: --read-only."
+        "The stop conditions were not tested: --read-only."
     ]
 
 

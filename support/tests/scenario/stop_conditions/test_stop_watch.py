@@ -170,7 +170,7 @@ def test_the_recovery_after_an_instantaneous_fault_is_watched_but_not_the_time_b
     run.bad = False
     run.runner.end(run.runner.inject(PodDeleted("shop", "db-1")))
     run.trip()
-    with pytest.raises(Stopped, match="No lasting fault was active"):
+    with pytest.raises(Stopped, match="No active fault had to be reverted"):
         run.watch.demand()
     run.watch.let_clean_up()
     run.watch.demand()

@@ -168,7 +168,7 @@ def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> No
     assert [finding.status for finding in stopped.findings()] == ["broken"]
 
 
-@pytest.mark.parametrize(("message", "shown"), [("Not judged: something else", 1), (f"Not judged: {SENTENCE}", 0)])
+@pytest.mark.parametrize(("message", "shown"), [("Inconclusive: something else", 1), (f"Not judged: {SENTENCE}", 0)])
 def test_an_outage_that_was_cut_short_is_no_measurement(tmp_path: Path, message: str, shown: int) -> None:
     (tmp_path / "outage").write_text(json.dumps(asdict(WAITED)))
     step = {"name": "When it hangs", "attachments": [{"name": "How long customers waited", "source": "outage"}]}
