@@ -105,11 +105,11 @@ CASES: dict[str, Callable[[], Case]] = {
         health(SAID, LIVES),
         (
             health(replace(SAID, status=200, text=""), LIVES),
-            "health page said ok while the database was away: 1 times, first d-0 13.0 s after (200)",
+            "health page said ok while the database was down: 1 times, first at d-0 after 13.0 s (200)",
         ),
         (health(replace(SAID, text='{"status": "not_ready"}'), LIVES), "did not name the database"),
-        (health(replace(SAID, status=0, text="timed out"), LIVES), "no answer timed out"),
-        (health(SAID, replace(LIVES, status=0)), "did not say that it is alive: 1 times, first d-0 1.0 s after"),
+        (health(replace(SAID, status=0, text="timed out"), LIVES), "no response timed out"),
+        (health(SAID, replace(LIVES, status=0)), "failed its liveness check: 1 times, first at d-0 after 1.0 s"),
     ),
     "lives": lambda: Case(
         served.are_the_same(),
@@ -158,7 +158,7 @@ def test_missing_evidence_is_inconclusive(matcher: ComplaintMatcher[Any], seen: 
 
 def test_a_cache_that_has_lost_everything_came_back_empty() -> None:
     lost = kept_session.LostFromCache({"sign-in": "not known", "parked basket": "gone"}, 2)
-    assert lost.why_not("sign-in") == ["all that was kept is gone from the cache", "not known"]
+    assert lost.why_not("sign-in") == ["all saved data is gone from the cache", "not known"]
     assert kept_session.LostFromCache({"parked basket": "gone"}, 2).why_not("parked basket") == ["gone"]
     assert kept_session.LostFromCache({"parked basket": "gone"}, 2).why_not("sign-in") == []
 

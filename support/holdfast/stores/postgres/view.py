@@ -126,8 +126,10 @@ def disputes_in(view: ClusterView) -> list[str]:
     elif labelled != [leader.name] and any(member.label for member in view.members):  # not every manager labels
         problems.append(f"{', '.join(labelled) or 'no member'} has the primary's label, but writes go to {leader.name}")
     accepting = [member.name for member in view.members if member.follows is False]
-    if accepting != [leader.name]:
-        problems.append(f"only {leader.name} should accept writes, but these do: {', '.join(accepting) or 'none'}")
+    if not accepting:
+        problems.append(f"writes go to {leader.name}, but no member reports that it accepts writes")
+    elif accepting != [leader.name]:
+        problems.append(f"only {leader.name} should accept writes, but these do: {', '.join(accepting)}")
     for member in view.members:
         if member.error:
             problems.append(f"{member.name} {member.error}")

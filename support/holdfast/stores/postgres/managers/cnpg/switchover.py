@@ -41,9 +41,10 @@ class CnpgSwitchover(NothingToRevert):
     def precheck(self, cluster: Cluster) -> str:
         """Raise FaultFailed unless the expected member is the primary and there is a candidate. Describe the state."""
         primary = self._read_current_primary(cluster)
-        if primary != self.leader or not self.candidate:
-            problem = f"cannot switch over from {self.leader} to {self.candidate or '(no candidate)'}"
-            raise FaultFailed(f"{problem}: {primary or 'no member'} is the primary")
+        if primary != self.leader:
+            raise FaultFailed(f"expected {self.leader} to be the primary, but {primary or 'no member'} is")
+        if not self.candidate:
+            raise FaultFailed(f"no replica is ready to take over from {self.leader}")
         return f"{primary} is the primary"
 
     def inject(self, cluster: Cluster) -> None:
