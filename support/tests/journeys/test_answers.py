@@ -41,14 +41,14 @@ def looks(lab: Lab, path: str, **more: Any) -> None:
     [
         ("/json", "status", [200, 201], 200, "status 200", "status 201"),
         ("/api/orders", "status", 401, [], "a status from 200 to 299", "401"),
-        ("/json", "contains", ["Köln", "{odd}"], ["Köln", "Bonn"], 'an answer with "Bonn"', '"city"'),
-        ("/json", "lacks", "Bonn", "Köln", 'an answer without "Köln"', '"city"'),
+        ("/json", "contains", ["Köln", "{odd}"], ["Köln", "Bonn"], 'a response with "Bonn"', '"city"'),
+        ("/json", "lacks", "Bonn", "Köln", 'a response without "Köln"', '"city"'),
         ("/html", "contains", "Fish & chips", "Fish and chips", "Fish and chips", "a+b aab Fish & chips"),
         ("/html", "lacks", ["x{n}"], ["x{n}", "Fish & chips"], "without", "Fish & chips"),
         ("/json", "headers", {"content-type": "json"}, {"Content-Type": "html"}, "html", "application/json"),
         ("/html", "headers", {"Set-Cookie": "one="}, {"X-Cache": ""}, "X-Cache", "no such header"),
-        ("/html", "json", {}, {"$.errors": {"exists": False}}, "$.errors", "nothing there"),
-        ("/html", "json", {}, {"$[*]": {"count": 0}}, "$[*]", "nothing there"),
+        ("/html", "json", {}, {"$.errors": {"exists": False}}, "$.errors", "nothing at that path"),
+        ("/html", "json", {}, {"$[*]": {"count": 0}}, "$[*]", "nothing at that path"),
     ],
 )
 def test_an_expectation_accepts_only_a_matching_response(

@@ -208,9 +208,9 @@ def test_a_process_that_has_died_leaves_no_verdict(both):
 @pytest.mark.parametrize(
     ("api_silent", "error", "ours"),
     [
-        ((0, 0), "time is over", False),
-        ((2, 12), "time is over", True),
-        ((2, 4), "time is over", False),
+        ((0, 0), "timed out", False),
+        ((2, 12), "timed out", True),
+        ((2, 4), "timed out", False),
         ((0, 0), "[Errno -3] Temporary failure in name resolution", True),
         ((0, 0), f"[Errno {errno.ENETUNREACH}] Network is unreachable", True),
         ((0, 0), f"[Errno {errno.ENETUNREACH}] for IPv6, [Errno {errno.ECONNREFUSED}] for IPv4", False),
@@ -228,7 +228,7 @@ def test_a_network_outage_on_the_host_is_not_website_downtime(both, api_silent, 
     for agent in (both.inner, both.host):
         agent.write("end", at=13.0 + agent.ahead, reason="over")
     journal = both.run.read()
-    assert (journal.interrupted, "network trouble of its own" in journal.doubt) == (ours, ours)
+    assert (journal.interrupted, "had network problems" in journal.doubt) == (ours, ours)
 
 
 @pytest.mark.parametrize("slept", [0.0, 40.0])

@@ -41,7 +41,7 @@ def test_a_wrong_key_neither_reads_nor_discards_facts(lab: Lab) -> None:
     scenario = going(lab, API, EACH, "")
     run = scenario.world.traffic.run
     for key in ("", "another"):
-        with pytest.raises(ObserverError, match="not the key of this run"):
+        with pytest.raises(ObserverError, match="key does not match"):
             run.agent.call("POST", "ask", {"kind": "private", "run": run.name, "key": key, "from": 10**6}, WITHIN_S)
     assert (wrong(scenario.ledger()), scenario.ends(), lab.shop.orders) == ({}, [], [])
 
@@ -58,7 +58,7 @@ def test_a_full_memory_ends_the_run_and_loses_nothing(lab: Lab, monkeypatch: pyt
     monkeypatch.setattr(private, "_ROOM", 1)
     scenario = lab.scenario(API)
     scenario.repeats("a customer", EACH)
-    assert "no room for more sessions" in scenario.world.traffic.run.wait_end(WITHIN_S).end_reason
+    assert "no memory left for customer sessions" in scenario.world.traffic.run.wait_end(WITHIN_S).end_reason
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 

@@ -171,7 +171,7 @@ def test_a_missing_form_is_reported_with_the_forms_on_the_page(lab: Lab) -> None
         once(lab, submit="/x", form={"titel": "a"})
     explanation = raised.value.explanation
     assert "titel" in explanation.texts(EXPECTED)[0]
-    assert "/x with forms of q" in explanation.observations[0]
+    assert "/x, whose forms have the fields q" in explanation.observations[0]
 
 
 def test_no_form_of_another_page_is_sent_by_chance(lab: Lab) -> None:
@@ -288,7 +288,7 @@ def test_another_host_is_contacted_only_if_an_action_names_it_and_gets_no_creden
         there = f"http://localhost:{other.port}"
         lab.shop.pages["GET /away"] = moved(f"{there}/", 302, "visit=only-for-the-shop")
         actions = {**API, "leaves": {"get": "/away", "follow": True, "headers": {"X-Own": "1"}}}
-        with raises_explained(Broken, observation=f"one of localhost:{other.port}"):
+        with raises_explained(Broken, observation=f"a URL on localhost:{other.port}"):
             lab.scenario(actions).does("Ann", "leaves")
         assert other.asked == []
         lab.scenario({**actions, "asks": {"get": f"{there}/"}}).does("Ann", "signs in, leaves and asks")

@@ -170,7 +170,7 @@ def test_a_write_that_was_confirmed_counts_although_a_later_step_failed(lab: Lab
 
     meanwhile(lab, scenario, forgets)
     assert len(scenario.ledger().lost) == len(lost) > 0
-    assert scenario.errors() == {"sees the order: nothing there; status 200: []"}
+    assert scenario.errors() == {"sees the order: nothing at that path; status 200: []"}
 
 
 def test_each_row_of_a_table_is_a_write_of_its_own(lab: Lab) -> None:
@@ -303,7 +303,7 @@ def test_records_unreadable_without_a_sign_in_are_not_declared_lost(lab: Lab, ki
     scenario.ledger()
     lab.shop.sessions.clear()
     lab.shop.pages = dict.fromkeys(("POST /api/login", "POST /login/"), Told(403))
-    with raises_explained(Unknown, headline=r"not be read.*no new sign-in"):
+    with raises_explained(Unknown, headline=r"not be read.*could not sign in again"):
         scenario.ledger()
 
 

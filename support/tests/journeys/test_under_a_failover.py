@@ -46,7 +46,7 @@ def test_causes_and_metrics_need_no_direct_writes() -> None:
     made, _ = after(40.0)
     assert "db-1 is not ready" in made.explain(made.measure(SALES), LIMIT_S)
     names = [figure[0] for figure in made.figures(LIMIT_S)]
-    assert (names[0], "direct writes interrupted" in names) == ("led before", False)
+    assert (names[0], "direct writes interrupted" in names) == ("primary before", False)
 
 
 def test_another_member_must_have_taken_over() -> None:
@@ -95,4 +95,4 @@ def test_a_caveat_of_a_passed_check_is_in_the_summary(tmp_path: Path) -> None:
     told = {"name": "x", "status": "passed", "historyId": "x", "start": 1, "stop": 2, "steps": [step]}
     (tmp_path / "x-result.json").write_text(json.dumps(told))
     conclusion_text = summary(read_run(tmp_path, RunVerdict([])))
-    assert conclusion_text.count("- Mind: Doubles were not seen.") == 1
+    assert conclusion_text.count("- Note: Doubles were not seen.") == 1

@@ -222,7 +222,7 @@ def test_a_certificate_is_verified_where_the_profile_asks_for_it(
     ("answer", "expect", "remedy"),
     [
         (Told(200, "\x0b\x02", [("Content-Encoding", "br")]), {"lacks": "error"}, "Accept-Encoding: gzip"),
-        (Told(200, [{}] * 100), {"json": {"$.error": {"exists": False}}}, "ask for less"),
+        (Told(200, [{}] * 100), {"json": {"$.error": {"exists": False}}}, "request less data"),
     ],
 )
 def test_an_unreadable_response_is_inconclusive_unless_its_status_is_enough(

@@ -236,7 +236,7 @@ def test_a_private_package_is_never_looked_up_in_an_index(install, origin):
     points = {"plugin-1.0.dist-info/entry_points.txt": "[holdfast.systems]\nmine = plugin:SYSTEM"}
     install("plugin", "Requires-Dist: own", files=points)
     install("own", files={"own.abi3.so": "", "own-1.0.dist-info/direct_url.json": f"{{{origin}}}"})
-    with pytest.raises(Refusal, match="The package own cannot be sent to the suite's pod"):
+    with pytest.raises(Refusal, match="The package own cannot be sent to the runner pod"):
         plugin_packages([], PodPython("3.11.2", "x86_64"))
 
 

@@ -118,7 +118,7 @@ def test_an_agent_does_not_start_without_a_token() -> None:
 
 
 def test_a_truncated_response_is_an_error(ways: Ways) -> None:
-    with served(Echo, None) as ways.port, pytest.raises(ApiError, match="closed without an answer"):
+    with served(Echo, None) as ways.port, pytest.raises(ApiError, match="closed with no response"):
         ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
 
 

@@ -179,8 +179,8 @@ def test_redis_replies_and_errors() -> None:
     with pytest.raises(RespError) as refused:
         refusing.ask_redis("redis", 6379, "p", [["SET", "a", "b"]])
     assert refused.value.code == "READONLY"
-    away, _ = observer({"error": "time is over", "answers": []})
-    with pytest.raises(ObserverError, match="redis: time is over"):
+    away, _ = observer({"error": "timed out", "answers": []})
+    with pytest.raises(ObserverError, match="redis: timed out"):
         away.ask_redis("redis", 6379, "p", [["PING"]])
 
 

@@ -185,4 +185,4 @@ def test_a_sql_query_without_a_response_reports_a_timeout() -> None:
     async def story(port: int) -> dict[str, Any]:
         return await ask({**question, "port": port, "statement": "SELECT 1", "within": 0.4})
 
-    assert played(story, silent)["error"] == "not connected: time is over"
+    assert played(story, silent)["error"] == "not connected: timed out"

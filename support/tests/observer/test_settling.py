@@ -99,4 +99,4 @@ def test_a_warm_up_that_times_out_names_the_rate_limit(fields: dict) -> None:
     traffic = Traffic(run, "ledger", SALES)
     with pytest.raises(Unknown) as caught:
         traffic.warm_up(0.0)
-    assert str(caught.value) == f"{timeout}; {traffic.rate_limit()[0]}"
+    assert caught.value.explanation == replace(timeout, notes=[Detail("Note", traffic.rate_limit()[0])])
