@@ -176,7 +176,7 @@ class _Handler(BaseHTTPRequestHandler):
     def _run_command(self) -> None:
         self._upgrade()
         with contextlib.suppress(OSError):  # the caller has hung up
-            self._send_frames(self.server.api.command)  # type: ignore[attr-defined]
+            self._tell(self.server.api.command)  # type: ignore[attr-defined]
 
     def _upgrade(self) -> None:
         key = self.headers["Sec-WebSocket-Key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"  # as RFC 6455 says
@@ -188,7 +188,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.close_connection = True
 
-    def _send_frames(self, frames: Iterable[Frame]) -> None:
+    def _tell(self, frames: Iterable[Frame]) -> None:
         for frame in frames:
             if frame == FOREVER:
                 self.rfile.read(1)
