@@ -229,7 +229,7 @@ def test_a_visitor_who_is_recognised_again_in_time_passes() -> None:
     ("bad", "words"),
     [
         (page(30, False, 302), "django-1 redirects to the sign-in page 22 s after the fault"),
-        (page(30, False, 503), "django-1 says 'no' 22 s after the fault"),
+        (page(30, False, 503), "django-1 fails with 'no' 22 s after the fault"),
     ],
 )
 def test_a_page_without_the_visitors_name_after_the_limit_is_reported(bad: Attempt, words: str) -> None:
@@ -264,7 +264,7 @@ def test_a_pod_that_does_not_recognise_the_visitor_is_reported_with_the_cause() 
     assert matcher.matches(web_session.Welcome({"a": "", "b": ""}, [cause]))
     text = mismatch(matcher, web_session.Welcome({"a": "", "b": "token_not_valid"}, [cause]))
     assert text == f"{cause}; b does not recognise the user: token_not_valid"
-    assert "no instance" in mismatch(matcher, web_session.Welcome({}))
+    assert "no pod was checked" in mismatch(matcher, web_session.Welcome({}))
 
 
 def test_the_sign_in_page_must_lead_to_the_dashboard_with_a_cookie() -> None:
@@ -272,7 +272,7 @@ def test_the_sign_in_page_must_lead_to_the_dashboard_with_a_cookie() -> None:
     assert web_session.lets_in().matches(web_session.SignInPage(good, True, []))
     assert not web_session.lets_in().matches(web_session.SignInPage(good, False, []))
     refused = web_session.SignInPage(replace(good, status=503, text='{"error": "cache_unavailable"}'), False, ["cause"])
-    assert mismatch(web_session.lets_in(), refused).startswith("cause; the sign-in page answered 503")
+    assert mismatch(web_session.lets_in(), refused).startswith("cause; the sign-in page returned 503")
 
 
 def test_pods_without_a_connection_to_the_master_are_reported() -> None:
@@ -280,7 +280,7 @@ def test_pods_without_a_connection_to_the_master_are_reported() -> None:
     clients = "id=1 addr=10.0.0.1:4711 laddr=10.0.0.9:6379\nid=2 addr=10.0.0.100:4712"
     assert web_session.strangers("redis-1", [POD], clients) == []
     (told,) = web_session.strangers("redis-1", [POD, other], clients)
-    assert told.startswith("application does not follow the cache master: 1 of 2 instances")
+    assert told.startswith("the application does not use the current cache primary: 1 of 2 pods")
     assert "django-2" in told
 
 

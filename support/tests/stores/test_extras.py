@@ -49,7 +49,7 @@ def test_every_client_loads_with_nothing_but_the_bundle(tmp_path):
     modules = [f"{KINDS.package_of(key)}.{name}" for key in CLIENTS for name in ("probe", "queries")]
     code = f"""
 from holdfast.observer.agent.store_modules import exported, preload
-print(preload({modules}), all(exported(one, "PROBE") or exported(one, "QUERIES") for one in {modules}))
+print(preload({modules}), all(exported(name, "PROBE") or exported(name, "QUERIES") for name in {modules}))
 import bson, dns.resolver, pymongo
 print(pymongo.has_c(), bson.decode(bson.encode({{"a": 1}})))
 """

@@ -36,7 +36,7 @@ def test_a_pause_is_kept_by_its_upper_bound_and_broken_by_its_lower():
     again(polls(SENT, 59.8))
     with raises_explained(Unknown, headline=r"could not verify.*no new message.* 59\.99 to 60\.01 s"):
         again(polls(SENT, 59.9))
-    with raises_explained(Broken, headline=r"no new message.* 60\.09 to 60\.11 s, promised 60 s"):
+    with raises_explained(Broken, headline=r"no new message.* 60\.09 to 60\.11 s \(the limit is 60 s\)"):
         again(polls(SENT, 60.0))
 
 
@@ -102,7 +102,7 @@ def test_one_partition_that_is_stuck_is_not_hidden_by_another():
         again([*polls(writes[::2]), *polls(writes[1::2], 70.0)], writes)
 
 
-@pytest.mark.parametrize(("silent", "told"), [(999.0, "no message was delivered"), (40.0, "inconclusive")])
+@pytest.mark.parametrize(("silent", "told"), [(999.0, "no message was delivered"), (40.0, "could not verify")])
 def test_consumers_that_received_nothing_before_the_fault_are_inconclusive(silent, told):
     with raises_explained(Unknown, headline=told):
         again(polls(SENT, silent, since=0.0))

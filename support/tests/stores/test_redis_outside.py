@@ -64,7 +64,7 @@ def test_identity_and_ledger_follow_the_name_through_a_failover(servers: Servers
 
     assert write(traffic)[1].startswith("READONLY")
     assert cache.try_out() == [f"{HOST}:{servers.port} points to a server that is read-only: {before.server}"]
-    with raises_explained(Unknown, headline="leads to no primary"):
+    with raises_explained(Unknown, headline="does not route to a primary"):
         cache.read_back(traffic)
 
     rented.names["sessions"] = SECOND
