@@ -288,10 +288,8 @@ def cut_power(world: World) -> LostNode:
     leader = system.database.leading_pod() if has_database_pods else None
     with_leader = leader is not None and leader.node == node.name
     if node.lacking or (with_leader and not system.is_website):
-        raise Unknown(
-            f"{node.name} is no longer suitable for this test: it must run every workload but not the primary "
-            f"(primary: {leader}; missing workloads: {', '.join(node.lacking) or 'none'})"
-        )
+        reason = f"it has no pod of {', '.join(node.lacking)}" if node.lacking else f"it runs the primary, {leader}"
+        raise Unknown(f"{node.name} is not suitable for this test: {reason}")
     budget = recovery_budget.parts_replaced(
         control_plane.not_ready_after(system.cluster), control_plane.evicted_after(system.cluster)
     )

@@ -184,7 +184,7 @@ def _find_changes(previous: Outcome, current: Outcome, result: Result, fault: st
         changed = [promise for promise in promises if previous.promises.get(promise, part.status) != part.status]
         if changed and part.status in _STATUS_CHANGE_LABELS:
             ids = f" ({', '.join(changed)})" if any(changed) else ""
-            headline = part.first_line or result.name
+            headline = part.first_line.removeprefix("Inconclusive: ") or result.name
             message = f"{_STATUS_CHANGE_LABELS[part.status]}{ids}: {headline}"
             yield Change(message, part.status != "passed", result, previous.run)
     for prefix, outage, previous_outage in _pair_outages(previous, current):

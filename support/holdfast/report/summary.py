@@ -105,7 +105,7 @@ def _issue_blocks(issue: Issue, run: Run) -> Iterator[list[str]]:
     first = issue.results[0]
     advice = issue.advice
     verdict = OF_STATUS[first.status]
-    title = markdown(_target_prefix(run, first) + issue.words)
+    title = markdown(_target_prefix(run, first) + issue.words.removeprefix("Inconclusive: "))
     yield [f"**{SIGNS[verdict]} {verdict_label(verdict).capitalize()}:** {title}"]
     faults = [f"When: {fault}" for fault in run.faults_behind(issue.results)]
     user_scenarios = [f"{result.name} ({result.own})" for result in issue.results if result.own]

@@ -48,16 +48,16 @@ def test_requests_of_the_load_are_attempts_like_those_of_a_probe() -> None:
     result = load_of("noise", *map(line, range(4)), line(4)[:-9])
     assert [request.planned for request in result.attempts] == [1000, 1000.5, 1001, 1001.5]
     assert [request.instance for request in result.attempts] == ["django-a"] * 4
-    assert str(result.judge()) == "kept: 100.00% of 4 requests were answered"
+    assert str(result.judge()) == "kept: 100.00% of 4 requests succeeded"
 
 
 @pytest.mark.parametrize(
     ("lines", "kind", "reason"),
     [
         ([line(0), line(1)], "invalid", "only 2 of 4 planned requests are accounted for"),
-        ([line(seq, late=0.4) for seq in range(4)], "invalid", "the load itself was 400 ms late"),
-        ([line(seq, late=0.4) for seq in range(3)], "invalid", "the load itself was 400 ms late"),
-        ([line(0), line(1), line(2), line(3, 503)], "broken", "only 75.00% of 4 requests were answered"),
+        ([line(seq, late=0.4) for seq in range(4)], "invalid", "the load generator sent requests 400 ms late"),
+        ([line(seq, late=0.4) for seq in range(3)], "invalid", "the load generator sent requests 400 ms late"),
+        ([line(0), line(1), line(2), line(3, 503)], "broken", "only 75.00% of 4 requests succeeded"),
         ([], "invalid", "only 0 of 4 planned requests are accounted for"),
     ],
 )

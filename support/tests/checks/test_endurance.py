@@ -145,11 +145,15 @@ AGREED = {"sales": "", "lines": "sales"}
         (
             {"sales": None, "lines": "sale_id", "secrets": None},
             0,
-            "the account that is only to read the orders may change secrets",
+            "the read-only account of the orders may change secrets",
         ),
         ({"sales": None}, 0, "the schema of the orders is incomplete: lines missing"),
-        ({"sales": None, "lines": None}, 0, "the schema of the orders is incomplete: it accepts lines without sales"),
-        ({"sales": None, "lines": "sale_id"}, 3, "3 lines in the orders are without sales"),
+        (
+            {"sales": None, "lines": None},
+            0,
+            "the schema of the orders is incomplete: lines has no validated foreign key to sales",
+        ),
+        ({"sales": None, "lines": "sale_id"}, 3, "3 rows of lines in the orders have no parent row in sales"),
     ],
 )
 def test_a_database_must_have_its_tables_and_constraints(rows: Any, lost: int, words: str) -> None:

@@ -74,28 +74,32 @@ def test_accurate_health_pages_are_accepted(missing: str, seen: health_pages.Hea
 @pytest.mark.parametrize(
     ("missing", "seen", "words"),
     [
-        ("", replace(pages(), pages=[]), "no instance of the application is ready"),
+        ("", replace(pages(), pages=[]), "no pod of the application is ready"),
         ("", pages(seconds=3.2), "took 3.2 s"),
-        ("", pages(("/health/", 500, {})), "/health/ was answered 500 instead of 200"),
+        ("", pages(("/health/", 500, {})), "/health/ returned 500 instead of 200"),
         ("", pages(("/health/", 200, {"version": "0.9.0"})), "version is '0.9.0' instead of '1.0.0'"),
         ("", pages(("/health/", 200, {"pod": "other"})), "pod is 'other'"),
-        ("", pages(("/health/live/", 200, {"more": 1})), "has the fields more, status"),
-        ("", pages((READY, 200, {"database": {**OK, "writable": False, "age_ms": 4}})), "says of the database"),
-        ("", pages((READY, 200, {"cache": AWAY})), "the cache is called"),
+        ("", pages(("/health/live/", 200, {"more": 1})), "has the wrong set of fields: more, status"),
+        (
+            "",
+            pages((READY, 200, {"database": {**OK, "writable": False, "age_ms": 4}})),
+            "does not report a writable database",
+        ),
+        ("", pages((READY, 200, {"cache": AWAY})), "the health page reports the cache as"),
         ("", replace(pages(), workers=["worker-a"]), "names the workers"),
         ("", pages((DETAILED, 503, checks(celery=AWAY))), "503 instead of 200: celery unavailable (no answer)"),
-        ("background worker", pages(), "health page said ok while the workers were away"),
-        ("cache", pages(), "health page said ok while the cache was away"),
-        ("database", pages(), "health page said ok while the database was away"),
-        ("database", pages((DETAILED, 503, checks(database=AWAY))), "was away (readiness)"),
-        ("background worker", pages((DETAILED, 503, checks(cache=AWAY))), "the cache is called"),
-        ("background worker", pages((DETAILED, 503, checks(celery={"status": "unavailable"}))), "not said why"),
+        ("background worker", pages(), "health page said ok while the workers were down"),
+        ("cache", pages(), "health page said ok while the cache was down"),
+        ("database", pages(), "health page said ok while the database was down"),
+        ("database", pages((DETAILED, 503, checks(database=AWAY))), "was down (readiness)"),
+        ("background worker", pages((DETAILED, 503, checks(cache=AWAY))), "the health page reports the cache as"),
+        ("background worker", pages((DETAILED, 503, checks(celery={"status": "unavailable"}))), "gives no reason"),
         (
             "background worker",
             pages((DETAILED, 503, checks(celery=AWAY)), NOT_READY),
-            "/health/ready/ was answered 503",
+            "/health/ready/ returned 503",
         ),
-        ("database", pages((DETAILED, 503, checks(database=OK)), NOT_READY), "the database is away and is called"),
+        ("database", pages((DETAILED, 503, checks(database=OK)), NOT_READY), "instead of unavailable"),
     ],
 )
 def test_inaccurate_health_pages_are_rejected(missing: str, seen: health_pages.HealthPages, words: str) -> None:
@@ -146,7 +150,7 @@ def test_counters_that_differ_are_named(change: tuple[int, int, int, int], words
 
 def test_counters_that_go_back_are_named() -> None:
     counted = replace(COUNTED, readings={"a": readings((5, 5, 5, 5), (6, 4, 5, 5), (7, 4, 5, 5))})
-    assert "counters of a went back 1 times" in mismatch(counter_checks.never_go_back(), counted)
+    assert "counters of a decreased 1 times" in mismatch(counter_checks.never_go_back(), counted)
     gone = replace(COUNTED, readings={"a": [*readings((5, 5, 5, 5)), {}]})
     assert not counter_checks.never_go_back().matches(gone)
 
@@ -265,13 +269,13 @@ def test_log_lines_with_the_expected_fields_are_accepted() -> None:
 @pytest.mark.parametrize(
     ("line", "words"),
     [
-        ("Traceback (most recent call last):", "a line of Django is no JSON object"),
-        ("[1]", "is no JSON object"),
-        (ASKED, "a line request lacks route"),
+        ("Traceback (most recent call last):", "a log line of Django is not a JSON object"),
+        ("[1]", "is not a JSON object"),
+        (ASKED, "a log line for the event request lacks route"),
         ({"pod": "other"}, "pod is not django-a"),
         ({"version": "0"}, "version is not 1.0.0"),
-        ({"level": "LOUD"}, "LOUD is no level"),
-        ({"ts": "yesterday"}, "a line without a timestamp"),
+        ({"level": "LOUD"}, "LOUD is not a valid log level"),
+        ({"ts": "yesterday"}, "ts is not a timestamp"),
         ({"event": "job_started"}, "lacks job_id"),
         (json.dumps({"ts": LINE["ts"], "level": "INFO"}), "lacks msg"),
     ],
@@ -287,7 +291,7 @@ def test_the_proxys_error_lines_may_have_their_own_format() -> None:
 
 
 def test_a_service_without_log_lines_proves_nothing() -> None:
-    with raises_explained(Unknown, headline="no line of application"):
+    with raises_explained(Unknown, headline="no log line of application"):
         FIELDS.matches([journal(word="application")])
 
 
@@ -339,6 +343,6 @@ def test_requests_are_followed_from_the_proxy_to_the_worker() -> None:
         (replace(good, traced=False), "the trace ID sent with the request"),
         (replace(good, known={**known, "a sale": {"front": {"request"}}}), "a sale cannot be found in the log of Dj"),
         (replace(good, known={"a sale": both}), "an order for a valuation cannot be found"),
-        (replace(good, known={**known, order: half}), "job_finished without the request ID of an order"),
+        (replace(good, known={**known, order: half}), "did not log job_finished with the request ID of an order"),
     ):
         assert words in mismatch(matcher, found)

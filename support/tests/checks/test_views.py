@@ -199,18 +199,18 @@ def with_member(number: int, **change: Any) -> ClusterView:
 
 
 DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
-    (lambda: replace(DATABASE, record_address=""), "no member has the address"),
+    (lambda: replace(DATABASE, record_address=""), "no member has the IP address"),
     (
         lambda: replace(DATABASE, record_address="", behind=["10.0.0.0", "10.0.0.2"]),
         "the address for writes leads to a replica, too: db-2",
     ),
     (lambda: replace(DATABASE, record_leader="db-2"), "the leader record names db-2"),
     (lambda: with_member(1, label="master"), "2 members are labelled leader: db-0, db-1"),
-    (lambda: with_member(2, follows=False), "db-0, db-2 accepts writes"),
+    (lambda: with_member(2, follows=False), "should accept writes, but these do: db-0, db-2"),
     (lambda: with_member(2, error="does not answer"), "db-2 does not answer"),
-    (lambda: with_member(2, names=["db-2"]), "db-2 takes db-2 for the leader"),
+    (lambda: with_member(2, names=["db-2"]), "db-2 reports db-2 as the primary"),
     (lambda: with_member(1, receiver=""), "db-1 does not stream from db-0"),
-    (lambda: with_member(1, timeline=3), "db-1 is on timeline 3, the leader on 4"),
+    (lambda: with_member(1, timeline=3), "db-1 is on timeline 3, but the primary is on 4"),
     (lambda: replace(DATABASE, replication=replication(lag=2_000_000)), "2000000 bytes behind"),
     (lambda: replace(DATABASE, members=DATABASE.members[:2]), "1 replicas instead of 2"),
     (
@@ -218,7 +218,7 @@ DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
         "no synchronous replica (synchronous_mode is false)",
     ),
     (lambda: replace(DATABASE, unsafe_durability=["a write is confirmed before"]), "a write is confirmed before"),
-    (lambda: replace(DATABASE, sync_follower="db-2"), "the record names db-2 as synchronous, the leader db-1"),
+    (lambda: replace(DATABASE, sync_follower="db-2"), "lists db-2 as synchronous, but the primary lists db-1"),
 ]
 
 
@@ -271,17 +271,23 @@ CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
     (lambda: watched(followers=0), "Sentinels know 0 replicas"),
     (lambda: watched(followers=1), "knows 1 replicas instead of 2"),
     (lambda: watched(others=1), "knows 1 other Sentinels instead of 2"),
-    (lambda: watched(quorum=1), "has no quorum"),
+    (lambda: watched(quorum=1), "is set to a quorum of 1, but the profile expects 2"),
     (lambda: watched(quorum_ok=False), "has no quorum"),
     (lambda: watched(tilted=True), "TILT mode"),
-    (lambda: watched(master="10.0.1.1"), "the Sentinels name another"),
+    (lambda: watched(master="10.0.1.1"), "the Sentinels report a different master"),
     (lambda: watched(error="does not answer"), "does not answer"),
     (lambda: replace(CACHE, watchers=CACHE.watchers[:2]), "2 Sentinels instead of 3"),
     (lambda: replace(CACHE, watchers=[watcher(0), watcher(1), watcher(2, master="redis-1.x")]), "the Sentinels name"),
-    (lambda: replace(CACHE, servers=[server(0, "master"), server(1, "master")]), "2 servers take themselves"),
-    (lambda: replace(CACHE, servers=[server(1, "master"), server(0, "slave")]), "the Sentinels name another"),
+    (lambda: replace(CACHE, servers=[server(0, "master"), server(1, "master")]), "2 servers claim to be the master"),
+    (
+        lambda: replace(CACHE, servers=[server(1, "master"), server(0, "slave")]),
+        "the Sentinels report a different master",
+    ),
     (lambda: replace(CACHE, servers=[server(0, "master", followers=[])]), "has 0 online replicas"),
-    (lambda: replace(CACHE, servers=[*CACHE.servers[:2], server(2, "slave", link="down")]), "has lost its master"),
+    (
+        lambda: replace(CACHE, servers=[*CACHE.servers[:2], server(2, "slave", link="down")]),
+        "has no link to its master",
+    ),
     (lambda: replace(CACHE, servers=[*CACHE.servers[:2], server(2, "", error="is silent")]), "redis-2 is silent"),
 ]
 

@@ -135,17 +135,17 @@ def test_long_requests_that_end_well_are_accepted() -> None:
     ("answer", "words"),
     [
         (replace(LONG, status=0, error="no answer: the line was cut"), "after 8.0 s no answer: the line was cut"),
-        (replace(LONG, text="sku\nRING\n"), "answered 200, not to its end"),
-        (replace(LONG, text="sku\n# end 19\n"), "answered 200, not to its end"),
+        (replace(LONG, text="sku\nRING\n"), "ended incomplete, with status 200"),
+        (replace(LONG, text="sku\n# end 19\n"), "ended incomplete, with status 200"),
         (
             replace(LONG, status=503, text='{"error": "database_unavailable", "reason": "gone"}'),
-            'answered 503, not to its end (database_unavailable (the response says "gone"))',
+            'ended incomplete, with status 503 (database_unavailable (the response says "gone"))',
         ),
     ],
 )
 def test_a_long_request_that_was_cut_is_named(answer: HttpResponse, words: str) -> None:
     text = mismatch(exports.end_well(), exports.Ended({"a": [LONG], "b": [LONG, answer]}, 20))
-    assert text.startswith("instances are cut off in the middle of requests: b: ")
+    assert text.startswith("pods were stopped in the middle of requests: b: ")
     assert words in text
 
 

@@ -47,6 +47,11 @@ def test_the_summary_names_what_was_skipped_and_the_remedy() -> None:
     assert f" word ...\n\n{CHANGE}: name it\n" in summary(run_with(unknown))
 
 
+def test_the_summary_does_not_repeat_the_inconclusive_label() -> None:
+    result = result_with(Explanation("Inconclusive: the setup failed."), status="broken")
+    assert "**? Inconclusive:** the setup failed." in summary(run_with(result)).splitlines()
+
+
 def test_an_old_result_has_the_same_summary() -> None:
     old = replace(LOST, message="Lost.\nCause:     nobody copies\nRemedy:    name it", explanations={})
     new = result_with(Explanation("Lost.", causes=["nobody copies"], remedies=["name it"]))

@@ -26,7 +26,7 @@ _HELP = {
     "writes_confirmed": "Writes that were confirmed, and looked for after the fault.",
     "writes_lost": "Confirmed writes that were missing.",
     "restore_lower_bound_seconds": "Lower bound of a restore's duration, or of the age of the oldest write it lacks.",
-    "restore_upper_bound_seconds": "Upper bound of a restore's duration or data loss; +Inf if there is none.",
+    "restore_upper_bound_seconds": "Upper bound of a restore's duration or data loss; +Inf if no bound is known.",
     "restore_limit_seconds": "The promised RTO or RPO.",
 }
 

@@ -66,15 +66,15 @@ def test_each_json_access_to_an_unreadable_body_is_inconclusive(lab: Lab, system
 def test_a_text_that_is_too_long_to_pass_on(system: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(queries, "_LONGEST_TOLD", 1000)
     answer = system.website.send("GET", "/long")
-    with raises_explained(Unknown, headline="ask for less"):
+    with raises_explained(Unknown, headline="request less data"):
         USES["not in"](answer.text)
 
 
 def test_an_answer_that_is_too_large_to_receive(system: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(bodies, "LONGEST_BODY", 1000)
-    with raises_explained(Unknown, headline="ask for less"):
+    with raises_explained(Unknown, headline="request less data"):
         system.website.send("GET", "/long")
-    with raises_explained(Unknown, headline="ask for less"):
+    with raises_explained(Unknown, headline="request less data"):
         system.website.send_all([HttpRequest("GET", "/long")])
 
 
