@@ -326,7 +326,7 @@ def _register_secrets(
 
 
 def target_of(system: Installation) -> str:
-    """Return a phrase that names the profile's first website in messages, such as `the website "shop"`."""
+    """Return a phrase that names the profile's first website in messages, such as `the website "blog"`."""
     return f'the website "{next(iter(system.profile.web))}"'
 
 

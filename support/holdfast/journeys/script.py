@@ -262,7 +262,7 @@ def used(steps: Sequence[Step]) -> set[str]:
 
 
 def places(template: Any) -> list[str]:
-    """Return the secret references in a template, such as "secret:shop/password" or "env:TOKEN".
+    """Return the secret references in a template, such as "secret:blog/password" or "env:TOKEN".
 
     Raises Unknown if a reference still contains a placeholder, because a response must not choose the secret.
     """

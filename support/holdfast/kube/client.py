@@ -324,7 +324,7 @@ class Cluster:
         return response
 
     def _record(self, verb: str, kind: str, name: str, namespace: str | None, subresource: str = "") -> None:
-        """Log a write in `mutations`, such as "delete pods web-0 in shop"."""
+        """Log a write in `mutations`, such as "delete pods web-0 in blog"."""
         resource = f"{kind}/{subresource}" if subresource else kind
         scope = f" in {namespace}" if namespace else ""
         self.mutations.append(f"{verb} {resource} {name}{scope}")

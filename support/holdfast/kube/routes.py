@@ -31,7 +31,7 @@ class Route:
 
     @property
     def source(self) -> str:
-        """The object that defines this route, for messages, such as "the Ingress shop"."""
+        """The object that defines this route, for messages, such as "the Ingress blog"."""
         return f"the {self.kind} {self.body['metadata']['name']}"
 
 

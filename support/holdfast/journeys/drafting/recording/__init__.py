@@ -69,7 +69,7 @@ def _draft_profile(source: Source, read: Callable[[Path], Recording], format_hin
 
 
 def _site_name(origin: str) -> str:
-    """Derive the website's name in the profile from its host name, such as "shop" from www.shop.example."""
+    """Derive the website's name in the profile from its host name, such as "blog" from www.blog.example."""
     labels = (urlsplit(origin).hostname or "").split(".")
     candidates = [
         label for label in labels if re.fullmatch("[a-z][a-z0-9-]*", label) and label not in ("www", "api", "localhost")

@@ -107,7 +107,7 @@ class Variables:
     known: dict[str, str] = field(default_factory=dict)  # a credential's value -> its placeholder
 
     def of(self, name: str, value: str) -> str:
-        """Return the placeholder for a credential, such as {env:SHOP_PASSWORD}. Equal values share a placeholder."""
+        """Return the placeholder for a credential, such as {env:BLOG_PASSWORD}. Equal values share a placeholder."""
         if value not in self.known:
             words = [word for word in wording.words(name) if word != "x"] or ["secret"]
             # The closing brace is added last, because a number may be appended to make the name unique.

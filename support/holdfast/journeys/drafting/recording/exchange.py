@@ -145,7 +145,7 @@ class Exchange:
 
     @cached_property
     def nouns(self) -> list[str]:
-        """The resource names in the path or GraphQL field, in the singular: ["shop", "order"] for /shops/1/orders."""
+        """The resource names in the path or GraphQL field, in the singular: ["blog", "post"] for /blogs/1/posts."""
         if self.operation[1]:
             names = wording.words(self.operation[1])
         else:

@@ -57,7 +57,7 @@ def _get_order_traffic(world: World) -> Orders:
 
 def outcomes(world: World) -> Mapping[str, set[str]]:
     """Return the outcomes (such as "ok" and "fail") of each order's attempts so far, by workload id."""
-    by_id = {}
+    by_id: dict[str, set[str]] = {}
     for workload_id, attempts in _get_order_traffic(world).by_workload().items():
         by_id[workload_id] = {attempt.outcome for attempt in attempts}
     return by_id
