@@ -43,16 +43,16 @@ NODE_PACKAGES = (
 )
 PREFIX = "localhost/holdfast"  # of the images of the platform itself
 BASE_IMAGE = f"{PREFIX}/base"
-_ONE_BASE = threading.RLock()  # archives are built side by side; what they begin with is made once
+_BASE_LOCK = threading.RLock()  # archives are built in parallel, but each shared base image is built only once
 
 
 @dataclass(frozen=True)
 class Recipe:
-    """One image: its names, a Containerfile, and what the build context has beside it.
+    """The instructions for building one image: its names, its Containerfile and its build context.
 
-    `files` maps a name in the context to a file or folder; `requirements` is installed into `packages/` of the context
-    on this host, so that no package server is needed inside the build; `program` is built and copied under its name.
-    `base` is the image that the Containerfile begins with, where that is one of ours.
+    `files` maps a path in the build context to the file or folder to copy there. `requirements` is installed on this
+    host into the context's `packages/`, so that the build needs no package index. `program` is compiled and copied into
+    the context under its name. `base` is the recipe of the FROM image, if holdfast builds that too.
     """
 
     names: Sequence[str]
@@ -63,71 +63,81 @@ class Recipe:
     base: Recipe | None = None
 
     def key(self) -> str:
-        parts: list[str | bytes | Path] = [self.containerfile]
+        """Return a cache key that changes whenever an input of the image does."""
+        inputs: list[str | bytes | Path] = [self.containerfile]
         for name, path in sorted(self.files.items()):
-            parts += [name, path]
-        parts += [self.requirements] if self.requirements else []
-        parts += [programs.key_of(self.program)] if self.program else []
-        return digest(parts + ([self.base.key()] if self.base else []))
+            inputs += [name, path]
+        if self.requirements:
+            inputs.append(self.requirements)
+        if self.program:
+            inputs.append(programs.key_of(self.program))
+        if self.base:
+            inputs.append(self.base.key())
+        return digest(inputs)
 
 
 def build_store(folders: Folders) -> Podman:
-    """Storage in which images are built; only build results, so it belongs to the cache."""
+    """Return a podman client for the storage in which images are built, which is part of the cache."""
     return Podman(root=folders.cache / "images", run_root=RUN_DIR / "images")
 
 
-def _debian(target: Path, variant: str, packages: Sequence[str]) -> None:
-    unsynced = "--dpkgopt=force-unsafe-io"  # an interrupted build is thrown away anyway
-    untranslated = '--aptopt=Acquire::Languages "none"'  # two fifths of every `apt-get update` in an image
-    flags = ["--quiet", f"--variant={variant}", f"--include={','.join(packages)}", unsynced, untranslated, *SLIM]
+def _bootstrap_debian(target: Path, variant: str, packages: Sequence[str]) -> None:
+    """Install a minimal Debian system with these packages into `target`, a folder or a tar file."""
+    no_fsync = "--dpkgopt=force-unsafe-io"  # an interrupted build is thrown away anyway
+    no_translations = '--aptopt=Acquire::Languages "none"'  # two fifths of every `apt-get update` in an image
+    flags = ["--quiet", f"--variant={variant}", f"--include={','.join(packages)}", no_fsync, no_translations, *SLIM]
     run(["mmdebstrap", *flags, DEBIAN, target])
 
 
 def node_root(folders: Folders, steps: Steps) -> Path:
-    """Root folder of a node: Debian with containerd and what a kubelet calls."""
+    """Return the nodes' root file system (Debian, containerd and the kubelet's tools), building it if needed."""
     target = folders.cache / "debian" / f"node-{digest([DEBIAN, *NODE_PACKAGES, *SLIM])}"
     if not target.exists():
         with (
             steps.step("building the nodes' root folder from Debian packages", usually_s=60),
-            _refusing("The nodes' root folder"),
+            _explain_build_failure("The nodes' root folder"),
         ):
-            build_once(target, lambda unfinished: _debian(unfinished, "essential", NODE_PACKAGES))
+            build_once(target, lambda unfinished: _bootstrap_debian(unfinished, "essential", NODE_PACKAGES))
     return target
 
 
 def base_archive(folders: Folders, steps: Steps) -> Path:
-    """The Debian with Python on which all images are built."""
+    """Return the tar file of the base image (Debian with Python), building it if needed."""
     target = folders.cache / "debian" / f"base-{digest([DEBIAN, *BASE_PACKAGES, *SLIM])}.tar"
 
     def build(unfinished: Path) -> None:
-        # mmdebstrap tells the format from the name's ending.
+        # mmdebstrap chooses the output format by the file extension.
         archive = unfinished.with_suffix(".tar")
-        _debian(archive, "minbase", BASE_PACKAGES)
+        _bootstrap_debian(archive, "minbase", BASE_PACKAGES)
         archive.rename(unfinished)
 
     if not target.exists():
-        with steps.step("building the base image from Debian packages", usually_s=70), _refusing("The base image"):
+        with (
+            steps.step("building the base image from Debian packages", usually_s=70),
+            _explain_build_failure("The base image"),
+        ):
             build_once(target, build)
     return target
 
 
 def _ensure_base(store: Podman, folders: Folders, steps: Steps) -> None:
+    """Import the Debian base image into the build storage if it is missing, and tag it as version 1."""
     archive = base_archive(folders, steps)
-    # The key is part of the name: another set of packages is another image.
-    keyed = f"{BASE_IMAGE}:{archive.stem.removeprefix('base-')}"
-    with _ONE_BASE:
-        if not _is_there(keyed, store):
-            store("import", archive, keyed, within=None)
-        store("tag", keyed, f"{BASE_IMAGE}:1")
+    # The tag is the cache key, so a different set of packages gives a different image.
+    name_with_key = f"{BASE_IMAGE}:{archive.stem.removeprefix('base-')}"
+    with _BASE_LOCK:
+        if not _image_exists(name_with_key, store):
+            store("import", archive, name_with_key, within=None)
+        store("tag", name_with_key, f"{BASE_IMAGE}:1")
 
 
-def _is_there(name: str, store: Podman) -> bool:
-    asked = ["podman", *store.storage_flags(), "image", "exists", name]
-    return run(asked, env=store.env(), check=False).returncode == 0
+def _image_exists(name: str, store: Podman) -> bool:
+    command = ["podman", *store.storage_flags(), "image", "exists", name]
+    return run(command, env=store.env(), check=False).returncode == 0
 
 
-def _install(requirements: Path, packages: Path) -> None:
-    """Install Python packages for Debian 12's Python 3.11: exactly those listed, and wheels, so nothing is compiled."""
+def _install_wheels(requirements: Path, packages: Path) -> None:
+    """Install exactly the listed packages for Debian 12's Python 3.11, as wheels so that nothing is compiled."""
     flags = ["--quiet", "--no-deps", "--python-version", "3.11", "--only-binary", ":all:", "--link-mode", "copy"]
     flags += ["--no-compile-bytecode"]  # each Containerfile compiles them with the image's own Python
     flags += ["--python", sys.executable]  # uv needs an interpreter, and the PATH may have none
@@ -135,36 +145,39 @@ def _install(requirements: Path, packages: Path) -> None:
 
 
 def _build(recipe: Recipe, store: Podman, folders: Folders, steps: Steps) -> None:
+    """Assemble the recipe's build context in a temporary folder, and build the image with buildah."""
     if recipe.base:
-        _ensure(recipe.base, store, folders, steps)
+        _ensure_parent_image(recipe.base, store, folders, steps)
     with tempfile.TemporaryDirectory(prefix="holdfast-image-") as name:
         context = Path(name)
-        for inside, source in recipe.files.items():
-            target = context / inside
+        for relative_path, source in recipe.files.items():
+            target = context / relative_path
             target.parent.mkdir(parents=True, exist_ok=True)
             if source.is_dir():
                 shutil.copytree(source, target, symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
             else:
                 shutil.copy2(source, target)
         if recipe.requirements:
-            _install(recipe.requirements, context / "packages")
+            _install_wheels(recipe.requirements, context / "packages")
         if recipe.program:
             shutil.copy2(programs.build(recipe.program, folders, steps), context / recipe.program.name)
         (context / "Containerfile").write_text(recipe.containerfile)
-        tags = [word for name in recipe.names for word in ("--tag", name)]
-        # One fixed time stamp, so that the same content makes the same layer. One layer: each costs a second or more.
+        tags: list[str] = []
+        for image_name in recipe.names:
+            tags += ["--tag", image_name]
+        # With a fixed timestamp, the same content gives the same layer. Each extra layer would cost a second or more.
         flags = ["--isolation", "chroot", "--layers=false", "--timestamp", "0", *tags]
         run(["buildah", *store.storage_flags(), "bud", *flags, context], env=store.env())
 
 
-def _ensure(recipe: Recipe, store: Podman, folders: Folders, steps: Steps) -> None:
-    """Build an image on which others build, unless the store has it; a second name tells by its key."""
-    keyed = f"{recipe.names[0].rpartition(':')[0]}:{digest([recipe.key(), Path(__file__)])}"
-    with _ONE_BASE:
-        if _is_there(keyed, store):
-            store("tag", keyed, *recipe.names)
+def _ensure_parent_image(recipe: Recipe, store: Podman, folders: Folders, steps: Steps) -> None:
+    """Build an image that other images are based on, unless one tagged with the same cache key exists."""
+    name_with_key = f"{recipe.names[0].rpartition(':')[0]}:{digest([recipe.key(), Path(__file__)])}"
+    with _BASE_LOCK:
+        if _image_exists(name_with_key, store):
+            store("tag", name_with_key, *recipe.names)
         else:
-            _build(replace(recipe, names=[*recipe.names, keyed]), store, folders, steps)
+            _build(replace(recipe, names=[*recipe.names, name_with_key]), store, folders, steps)
 
 
 def archive(
@@ -176,38 +189,43 @@ def archive(
     """
     target = folders.archives / f"{name}-{key}.tar"
     if not target.exists():
-        with steps.step(f"building the images of {name}", usually_s=usually_s), _refusing(f"The images of {name}"):
-            build_once(target, lambda unfinished: _save(recipes(), unfinished, folders, steps))
+        with (
+            steps.step(f"building the images of {name}", usually_s=usually_s),
+            _explain_build_failure(f"The images of {name}"),
+        ):
+            build_once(target, lambda unfinished: _build_and_save(recipes(), unfinished, folders, steps))
             keep_newest(target, f"{name}-*.tar")
     return ImageArchive(path=target, digest=key)
 
 
-def _save(recipes: Sequence[Recipe], target: Path, folders: Folders, steps: Steps) -> None:
+def _build_and_save(recipes: Sequence[Recipe], target: Path, folders: Folders, steps: Steps) -> None:
+    """Build the images and save them all into the tar file `target`."""
     store = build_store(folders)
     _ensure_base(store, folders, steps)
+    names: list[str] = []
     for recipe in recipes:
         _build(recipe, store, folders, steps)
-    names = [name for recipe in recipes for name in recipe.names]
+        names.extend(recipe.names)
     flags = ["--quiet", "--format", "docker-archive", "--multi-image-archive"]
     store("save", *flags, "--output", target, *names, within=None)
 
 
 @contextmanager
-def _refusing(subject: str) -> Iterator[None]:
-    """Turns a failed build command into a Refusal with the remedy."""
+def _explain_build_failure(artifact: str) -> Iterator[None]:
+    """Turn a failed build command into a `Refusal` that names the artifact and says what to do."""
     try:
         yield
     except CommandFailed as error:
         raise Refusal(
-            f"{subject} could not be built: {error}.",
-            "Look whether the package servers answer and the disk has space, then run the same command again: "
-            "what was built stays.",
+            f"{artifact} could not be built: {error}.",
+            "Check that the package servers respond and that the disk has free space, then run the same command "
+            "again. Finished builds are cached.",
             ExitCode.BUILD_FAILED,
         ) from error
 
 
 def remove_store(folders: Folders) -> None:
-    """Remove the storage in which images are built, with what it mounted."""
+    """Unmount and delete the storage in which images are built."""
     store = build_store(folders)
     for folder in (store.root, store.run_root):
         unmount_below(folder)

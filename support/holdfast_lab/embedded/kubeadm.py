@@ -1,4 +1,4 @@
-"""Settings of the cluster as kubeadm, the kubelet and kube-proxy read them."""
+"""Generates the configuration of kubeadm, the kubelet and kube-proxy."""
 
 from __future__ import annotations
 
@@ -13,40 +13,42 @@ from holdfast_lab.embedded.layout import API_PORT, DNS_SERVICE, POD_RANGE, SERVI
 Document = dict[str, Any]
 
 SOCKET = "unix:///run/containerd/containerd.sock"
-# Seconds without a heartbeat after which a node counts as not ready (stock: 50; measured here: noticed after 21).
+# Seconds without a heartbeat before a node is NotReady (default: 50). Measured: the status changes after 21 s.
 NOT_READY_AFTER_S = 16
-# Seconds that pods stay bound to a node that is not ready (stock: 300), short so that a run can watch the move.
+# Seconds before pods are evicted from a NotReady node (default: 300). Short, so that a test can see them move.
 EVICT_AFTER_S = 30
-# Millicores that the control plane's own pods request. With equal shares that node had no room for the pods of a lost
-# one.
-_CONTROL_PLANE_M = 220
-_INGRESS_M = 100  # what Traefik requests on every node, for the weight alone
+# The CPU requests of the control plane's pods. Their node gets this much extra: with an equal share, it would have no
+# room for the pods of a failed node.
+_CONTROL_PLANE_MILLICORES = 220
+_INGRESS_MILLICORES = 100  # Traefik requests this on every node, only to get a higher CPU weight
 # CPU overcommit factor. All running systems request CPU while at most one is busy: without it, two systems left no room
 # for the observer on two cores.
 _OVERCOMMIT = 2
-# Where the API server finds its audit policy, and the folder of its log: on the node's disk that holds all logs.
+# The API server's audit policy and log. The log is on the node's persistent /var/log.
 _AUDIT_POLICY = "/opt/holdfast/audit.yaml"
 _AUDIT_FOLDER = "/var/log/kubernetes"
 _AUDIT_LOG = f"{_AUDIT_FOLDER}/audit.log"
-_MAKE_IT = "DirectoryOrCreate"
+_CREATE_IF_MISSING = "DirectoryOrCreate"
 
 
-def _arguments(**values: str) -> list[dict[str, str]]:
+def _extra_args(**values: str) -> list[dict[str, str]]:
+    """Convert keyword arguments to kubeadm's `extraArgs` format, with dashes in place of underscores."""
     return [{"name": name.replace("_", "-"), "value": value} for name, value in values.items()]
 
 
 def _registration(node: EmbeddedNode) -> Document:
+    """Return the `nodeRegistration` section of a kubeadm configuration."""
     return {
         "name": node.name,
         "criSocket": SOCKET,
         "imagePullPolicy": "Never",
-        "taints": [],  # the control plane carries pods too: on three nodes there is nowhere else to go
-        "kubeletExtraArgs": _arguments(node_ip=node.address),
+        "taints": [],  # with only three nodes, the control plane must run workloads too
+        "kubeletExtraArgs": _extra_args(node_ip=node.address),
     }
 
 
 def init_settings(node: EmbeddedNode, token: str, kubernetes: str, etcd: str) -> str:
-    """Configuration of `kubeadm init` for the first node, with the image tags of Kubernetes and etcd."""
+    """Return the YAML for `kubeadm init` on the first node. `kubernetes` and `etcd` are image tags."""
     init = {
         "apiVersion": "kubeadm.k8s.io/v1beta4",
         "kind": "InitConfiguration",
@@ -54,7 +56,7 @@ def init_settings(node: EmbeddedNode, token: str, kubernetes: str, etcd: str) ->
         "bootstrapTokens": [
             {
                 "token": token,
-                "ttl": "0s",  # nodes may be added at any time; the token only opens a cluster without a way in
+                "ttl": "0s",  # never expires: nodes may join at any time, and the cluster is unreachable from outside
                 "groups": ["system:bootstrappers:kubeadm:default-node-token"],
                 "usages": ["signing", "authentication"],
             }
@@ -72,7 +74,7 @@ def init_settings(node: EmbeddedNode, token: str, kubernetes: str, etcd: str) ->
         "networking": {"serviceSubnet": SERVICE_RANGE},
         "apiServer": {
             "certSANs": ["127.0.0.1", "localhost"],
-            "extraArgs": _arguments(
+            "extraArgs": _extra_args(
                 kubelet_preferred_address_types="InternalIP",
                 enable_aggregator_routing="true",
                 default_not_ready_toleration_seconds=str(EVICT_AFTER_S),
@@ -84,37 +86,45 @@ def init_settings(node: EmbeddedNode, token: str, kubernetes: str, etcd: str) ->
             ),
             "extraVolumes": [
                 {"name": "audit-policy", "hostPath": _AUDIT_POLICY, "mountPath": _AUDIT_POLICY, "readOnly": True},
-                {"name": "audit-log", "hostPath": _AUDIT_FOLDER, "mountPath": _AUDIT_FOLDER, "pathType": _MAKE_IT},
+                {
+                    "name": "audit-log",
+                    "hostPath": _AUDIT_FOLDER,
+                    "mountPath": _AUDIT_FOLDER,
+                    "pathType": _CREATE_IF_MISSING,
+                },
             ],
         },
-        # The disk is the host's, where any other program may hold up a write for a second: what is written is in the
-        # memory of the host, which outlives every node (see node/volume.sh).
-        "etcd": {"local": {"imageTag": etcd, "extraArgs": _arguments(unsafe_no_fsync="true")}},
+        # Skip fsync, because other programs can stall the host's disk for a second. Writes stay in the host's page
+        # cache, which survives the loss of any node (see node/volume.sh).
+        "etcd": {"local": {"imageTag": etcd, "extraArgs": _extra_args(unsafe_no_fsync="true")}},
         # There is one replica of each. Leader election would only kill them under CPU pressure, and slow a restart.
         "controllerManager": {
-            "extraArgs": _arguments(node_monitor_grace_period=f"{NOT_READY_AFTER_S}s", leader_elect="false")
+            "extraArgs": _extra_args(node_monitor_grace_period=f"{NOT_READY_AFTER_S}s", leader_elect="false")
         },
-        "scheduler": {"extraArgs": _arguments(leader_elect="false")},
+        "scheduler": {"extraArgs": _extra_args(leader_elect="false")},
     }
     return yaml.safe_dump_all([init, cluster, kubelet_settings()])
 
 
-def _reserved(nodes: int, own: int = 0) -> dict[str, str]:
-    """A node's systemReserved, so that all nodes together offer the host's memory; `own` in millicores."""
-    cores = (os.cpu_count() or 1) * 1000  # a core has 1000 millicores
-    memory = int(host.memory_gib() * 1024)
-    share = min(cores, (cores * _OVERCOMMIT - _CONTROL_PLANE_M) // nodes + _INGRESS_M + own)
-    return {"cpu": f"{cores - share}m", "memory": f"{memory - memory // nodes}Mi"}
+def _system_reserved(nodes: int, extra_millicores: int = 0) -> dict[str, str]:
+    """Return a node's `systemReserved`, which leaves only its share of the host's CPU and memory for pods."""
+    millicores = (os.cpu_count() or 1) * 1000  # a core has 1000 millicores
+    memory_mib = int(host.memory_gib() * 1024)
+    share = min(
+        millicores,
+        (millicores * _OVERCOMMIT - _CONTROL_PLANE_MILLICORES) // nodes + _INGRESS_MILLICORES + extra_millicores,
+    )
+    return {"cpu": f"{millicores - share}m", "memory": f"{memory_mib - memory_mib // nodes}Mi"}
 
 
 def kubelet_patch(nodes: int) -> Document:
-    """The control plane node's systemReserved, which leaves room for its own pods."""
-    return {"systemReserved": _reserved(nodes, _CONTROL_PLANE_M)}
+    """Return the kubelet patch that gives the control plane node extra CPU for the control plane's pods."""
+    return {"systemReserved": _system_reserved(nodes, _CONTROL_PLANE_MILLICORES)}
 
 
 def kubelet_settings(nodes: int = 1) -> Document:
-    """Configuration of every kubelet; each node offers its share of the host."""
-    reserved = _reserved(nodes)
+    """Return the KubeletConfiguration for a cluster whose `nodes` nodes share the host equally."""
+    reserved = _system_reserved(nodes)
     return {
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
         "kind": "KubeletConfiguration",
@@ -125,18 +135,18 @@ def kubelet_settings(nodes: int = 1) -> Document:
         "failCgroupV1": False,
         "imageGCHighThresholdPercent": 100,  # never: there is no registry to get an image back from
         "imageGCLowThresholdPercent": 99,
-        # The disk is the host's: a full one is the host's matter. Memory as the stock setting says.
+        # Never evict for disk pressure, because the disk belongs to the host. The memory threshold is the default.
         "evictionHard": {
             "memory.available": "100Mi",
             "nodefs.available": "0%",
             "nodefs.inodesFree": "0%",
             "imagefs.available": "0%",
         },
-        "nodeLeaseDurationSeconds": NOT_READY_AFTER_S,  # renewed four times in it
-        "nodeStatusUpdateFrequency": "4s",  # a change is told as quickly
-        "nodeStatusReportFrequency": "5m",  # stock, but only as long as the line above is not given
+        "nodeLeaseDurationSeconds": NOT_READY_AFTER_S,  # the kubelet renews the Lease four times in this period
+        "nodeStatusUpdateFrequency": "4s",  # report status changes just as often
+        "nodeStatusReportFrequency": "5m",  # the default, which setting the line above would otherwise override
         "systemReserved": reserved,
-        # Restart back-off of at most 5 s (stock: 10 s, doubling to 5 min): scenarios kill containers on purpose, and a
+        # Restart back-off of at most 5 s (default: 10 s, doubling to 5 min): tests kill containers on purpose, and a
         # back-off from an earlier run would be measured as slow recovery.
         "crashLoopBackOff": {"maxContainerRestartPeriod": "5s"},
         "featureGates": {"KubeletCrashLoopBackOffMax": True},  # off by default before 1.35
@@ -151,7 +161,7 @@ def kubelet_settings(nodes: int = 1) -> Document:
 
 
 def join_settings(node: EmbeddedNode, first: EmbeddedNode, token: str, ca_hash: str) -> str:
-    """Configuration of `kubeadm join` for a further node."""
+    """Return the YAML for `kubeadm join`, which adds `node` to the cluster whose control plane is `first`."""
     return yaml.safe_dump(
         {
             "apiVersion": "kubeadm.k8s.io/v1beta4",
@@ -169,7 +179,7 @@ def join_settings(node: EmbeddedNode, first: EmbeddedNode, token: str, ca_hash: 
 
 
 def proxy_settings() -> str:
-    """Configuration of kube-proxy, which runs beside the kubelet."""
+    """Return the YAML configuration of kube-proxy, which runs as a process on each node."""
     return yaml.safe_dump(
         {
             "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
@@ -177,7 +187,7 @@ def proxy_settings() -> str:
             "clientConnection": {"kubeconfig": "/etc/kubernetes/kubelet.conf"},
             "mode": "nftables",
             "clusterCIDR": POD_RANGE,
-            "conntrack": {"maxPerCore": 0},  # the table's size is the host's matter
-            "nftables": {"minSyncPeriod": "0s"},  # at once: endpoints of a dead instance must go quickly
+            "conntrack": {"maxPerCore": 0},  # leave the size of the host's conntrack table unchanged
+            "nftables": {"minSyncPeriod": "0s"},  # remove a dead pod's endpoints without delay
         }
     )

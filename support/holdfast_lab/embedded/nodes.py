@@ -1,4 +1,4 @@
-"""The nodes of the embedded cluster: podman containers whose disks are folders of the state."""
+"""The nodes of the embedded cluster: podman containers that keep their data in the state folder."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast_lab.embedded import network
 from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
 from holdfast_lab.embedded.podman import Container, Podman
 
-# What a node keeps without power: everything that Kubernetes writes. The rest of its root comes fresh at each start.
+# The folders that survive a power cut: everything that Kubernetes writes. The rest is reset at each start.
 DISKS = {
     "containerd": "/var/lib/containerd",
     "kubelet": "/var/lib/kubelet",
@@ -39,7 +39,7 @@ NODE_FILES = ("init.sh", "cni.conflist", "containerd.toml", "resolv.conf", "clos
 
 @dataclass(frozen=True)
 class NodeContainers:
-    """Starts and ends the nodes. Containers are throw-away; a node is what its disks hold."""
+    """Starts and stops the nodes. The containers are disposable, because a node's data is in host folders."""
 
     folders: Folders
     root: Path
@@ -51,47 +51,48 @@ class NodeContainers:
         return Podman(root=self.folders.state / "podman", run_root=RUN_DIR / "nodes")
 
     def container(self, node: EmbeddedNode) -> Container | None:
-        """The node's container, if there is one."""
+        """Return the node's container, or None if it has none."""
         return self.podman.container(node.name)
 
     def running(self) -> list[EmbeddedNode]:
-        """Nodes whose first process really lives."""
-        alive = {c.name for c in self.podman.containers() if c.alive}
+        """Return the nodes whose init process is alive."""
+        alive = {container.name for container in self.podman.containers() if container.alive}
         return [node for node in self.nodes if node.name in alive]
 
     def start(self, nodes: Sequence[EmbeddedNode]) -> None:
-        """Start nodes (power on), each with its network; one that runs and has its network is left alone."""
-        with alone(RUN_DIR / "start.lock"):  # a fault's timer and its run may both power it on
+        """Power on the nodes and attach them to the network. Nodes that are running and attached are left alone."""
+        with alone(RUN_DIR / "start.lock"):  # a fault's revert timer and the test run may both start the same node
             running = self.running()
             with ThreadPoolExecutor(max_workers=len(nodes) or 1) as pool:
-                list(pool.map(lambda node: self._start(node, runs=node in running), nodes))
+                list(pool.map(lambda node: self._start(node, is_running=node in running), nodes))
             give_weight()
 
-    def _start(self, node: EmbeddedNode, *, runs: bool) -> None:
-        if not runs:
+    def _start(self, node: EmbeddedNode, *, is_running: bool) -> None:
+        if not is_running:
             self.podman("rm", "--force", "--ignore", "--time", "0", node.name)
-            self.podman(*self._create(node))
+            self.podman(*self._prepare_run_arguments(node))
         container = self.container(node)
         if container is None or not container.alive:
-            raise RuntimeError(f"the node {node.name} ended as soon as it was started")
+            raise RuntimeError(f"the container of the node {node.name} exited as soon as it was started")
         # A caller killed before attaching the network would leave the node waiting for it forever.
-        if not runs or not network.is_attached(node, container.pid):
+        if not is_running or not network.is_attached(node, container.pid):
             network.attach(node, container.pid)
 
-    def _create(self, node: EmbeddedNode) -> list[str]:
+    def _prepare_run_arguments(self, node: EmbeddedNode) -> list[str]:
+        """Create the node's data folders, and return the podman arguments that run its container."""
         disks = self.folders.node(node)
         mounts: list[str] = []
-        for name, inside in DISKS.items():
+        for name, mount_point in DISKS.items():
             (disks / name).mkdir(parents=True, exist_ok=True)
-            mounts += ["--volume", f"{disks / name}:{inside}"]
+            mounts += ["--volume", f"{disks / name}:{mount_point}"]
         self.folders.archives.mkdir(parents=True, exist_ok=True)
         read_only = {
             self.folders.archives: "/opt/archives",
             self.bin: "/opt/holdfast/bin",
             **{HERE / "node" / name: f"/opt/holdfast/{name}" for name in NODE_FILES},
         }
-        for outside, inside_path in read_only.items():
-            mounts += ["--volume", f"{outside}:{inside_path}:ro"]
+        for host_path, container_path in read_only.items():
+            mounts += ["--volume", f"{host_path}:{container_path}:ro"]
         init = ["/usr/bin/tini", "--", "/opt/holdfast/init.sh", str(node.number), str(len(self.nodes))]
         return [
             "run", "--detach", "--name", node.name, "--hostname", node.name,
@@ -103,14 +104,16 @@ class NodeContainers:
         ]  # fmt: skip
 
     def kill(self, nodes: Sequence[EmbeddedNode]) -> None:
-        """Cut the power of nodes at once; returns when nothing of them runs any more."""
+        """Kill the nodes' containers, as a power cut would, and wait until they have exited."""
         names = [node.name for node in nodes]
         if names:
             self.podman("kill", *names, check=False)
             self.podman("wait", *names, check=False)
 
     def remove(self) -> None:
-        """Remove every container, also those that podman only believes to run, and their left-overs."""
+        """Remove all node containers with their mounts and cgroups, even those that podman wrongly lists as
+        running.
+        """
         names = [container.name for container in self.podman.containers() if container.alive]
         if names:
             self.podman("kill", *names, check=False)
@@ -118,24 +121,24 @@ class NodeContainers:
         self.forget()
 
     def forget(self) -> None:
-        """Clears podman's state as a reboot would: for containers that were killed together with conmon.
+        """Clear podman's state as a reboot would. This is needed when containers were killed together with conmon.
 
-        Nothing is lost: a node is what its disks hold, and containers are made again at each start.
+        No data is lost: it is in host folders, and the containers are recreated at each start.
         """
-        self._end_leftovers()
+        self._kill_leftover_monitors()
         for folder in (self.podman.root, self.podman.run_root):
             unmount_below(folder)
             shutil.rmtree(folder, ignore_errors=True)
         remove_cgroups()
 
-    def _end_leftovers(self) -> None:
-        """End what still lives in a node's namespaces: found by the folder of the node's root in its mounts."""
+    def _kill_leftover_monitors(self) -> None:
+        """Kill the nodes' remaining conmon processes, identified by podman's run folder in their command line."""
         marker = str(self.podman.run_root)
         for process in Path("/proc").glob("[0-9]*"):
             try:
                 arguments = (process / "cmdline").read_bytes().decode(errors="replace")
             except OSError:
-                continue  # ended meanwhile
+                continue  # the process has exited
             if "conmon" in arguments and marker in arguments:
                 os.kill(int(process.name), signal.SIGKILL)
 
@@ -150,7 +153,7 @@ def unmount_below(folder: Path) -> None:
 
 
 def give_weight() -> None:
-    """Gives the nodes CPU priority, so that other load on the host does not look like a slow system under test."""
+    """Give the nodes CPU priority, so that other load on the host does not look like a slow system under test."""
     for name, weight in WEIGHTS.items():
         path = Path("/sys/fs/cgroup") / name
         if path.exists():
@@ -158,7 +161,7 @@ def give_weight() -> None:
 
 
 def remove_cgroups() -> None:
-    """Remove empty control groups that containers left behind; a group that is in use refuses and stays."""
+    """Remove the empty cgroups that the containers left behind. Cgroups that are in use are kept."""
     for parent in [*Path("/sys/fs/cgroup").glob(f"*/{GROUP}"), Path("/sys/fs/cgroup") / GROUP]:
         for folder in sorted([parent, *parent.rglob("*")], key=lambda p: len(p.parts), reverse=True):
             with suppress(OSError):  # missing, a control file, or still in use by a container

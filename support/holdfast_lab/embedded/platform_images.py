@@ -1,4 +1,4 @@
-"""Images of the platform itself, and the order in which they and their programs are fetched and built."""
+"""Downloads and builds the programs and images that the embedded cluster itself needs."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
 from holdfast_lab.embedded.layout import HERE, Folders
 from holdfast_lab.embedded.routes import InstallRoute
 
-_ON_EVERY_ROUTE = (
+_COMMON_RECIPES = (
     # Python for the NetworkPolicy agent and the volume provisioner, whose code comes in ConfigMaps.
     Recipe([f"{PREFIX}/agent:1"], f"FROM {BASE_IMAGE}:1\nENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n"),
-    # Holds the namespaces of a pod open, and collects orphaned processes. The name is that of node/containerd.toml.
+    # Holds a pod's namespaces open and reaps orphaned processes. The name must match node/containerd.toml.
     Recipe(
         [f"{PREFIX}/pause:3.10.2"],
         'FROM scratch\nCOPY catatonit /catatonit\nENTRYPOINT ["/catatonit", "-P"]\n',
@@ -33,19 +33,26 @@ _METRICS_SERVER = Recipe(
 
 
 def prepare(
-    tried: Sequence[InstallRoute], folders: Folders, steps: Steps, archives: Archives = tuple, *, nodes: bool = False
+    candidates: Sequence[InstallRoute],
+    folders: Folders,
+    steps: Steps,
+    archives: Archives = tuple,
+    *,
+    nodes: bool = False,
 ) -> InstallRoute:
-    """Get the programs and images of the first of these routes that works, and the `archives` of systems.
+    """Build the cluster's programs and images and the systems' `archives`. Return the first install route that works.
 
-    `nodes`: also the root folder and the image store for new nodes. Downloads come first, so that a refusal is told
-    before minutes go into building; the rest runs side by side, since each part keeps only one processor busy.
+    With `nodes`, also build the root file system and the image store for new nodes. Downloads come first, so that a
+    failed one is reported before minutes are spent on building. The rest runs in parallel, because each task uses only
+    one CPU.
     """
-    host.require_disk(folders, warm=tried[0].is_there())
-    running: list[Future[object]] = []
+    host.require_disk(folders, warm=candidates[0].is_there())
+    futures: list[Future[object]] = []
 
     def bootstrap() -> None:
-        roots = [images.base_archive, *([images.node_root] if nodes else [])]
-        running.extend(beside.submit(root, folders, steps) for root in roots)
+        futures.append(pool.submit(images.base_archive, folders, steps))
+        if nodes:
+            futures.append(pool.submit(images.node_root, folders, steps))
 
     def build(route: InstallRoute) -> None:
         if route is not downloaded[0]:
@@ -53,41 +60,42 @@ def prepare(
         route.build(steps)
         _archive(route, folders, steps)
 
-    with ThreadPoolExecutor() as beside:
-        packages = beside.submit(host.install_packages, steps, bootstrap)
+    with ThreadPoolExecutor() as pool:
+        packages = pool.submit(host.install_packages, steps, bootstrap)
         try:
-            downloaded = routes.from_first_that_works(tried, lambda route: route.download(steps), steps)
+            downloaded = routes.from_first_that_works(candidates, lambda route: route.download(steps), steps)
         except Refusal as refusal:
-            if not (packages.done() and all(work.done() for work in running)):  # dpkg must not be interrupted
+            if not (packages.done() and all(future.done() for future in futures)):  # dpkg must not be interrupted
                 steps.say(f"{refusal.sentence} Waiting for Debian's packages before giving up.")
             raise
         packages.result()
-        running[0].result()  # a base image that cannot be built is no route's fault
-        running.append(beside.submit(archives))
+        futures[0].result()  # if the base image cannot be built, trying another route would not help
+        futures.append(pool.submit(archives))
         route = routes.from_first_that_works(downloaded, build, steps)[0]
         if nodes:
             seed.seed(own_archives(route, folders, steps), images.node_root(folders, steps), folders)
-        for work in running:
-            work.result()
+        for future in futures:
+            future.result()
     return route
 
 
 def has_metrics(folders: Folders) -> bool:
-    """Whether metrics-server has been added: every cluster gets it from then on."""
+    """Return whether metrics-server has been built. Once it has, every new cluster gets it."""
     return programs.path_of(programs.METRICS_SERVER, folders).exists()
 
 
 def own_archives(route: InstallRoute, folders: Folders, steps: Steps) -> Sequence[ImageArchive]:
-    """The images of Kubernetes and the add-ons, built if need be."""
-    found = [_archive(route, folders, steps)]
+    """Return the image archives of Kubernetes and the add-ons, building them if needed."""
+    archives = [_archive(route, folders, steps)]
     if has_metrics(folders):
         key = digest([_METRICS_SERVER.key(), HERE / "images.py"])
-        found.append(images.archive("metrics-server", lambda: [_METRICS_SERVER], key, folders, steps, usually_s=5))
-    return found
+        archives.append(images.archive("metrics-server", lambda: [_METRICS_SERVER], key, folders, steps, usually_s=5))
+    return archives
 
 
 def _archive(route: InstallRoute, folders: Folders, steps: Steps) -> ImageArchive:
+    """Return the archive of all the cluster's images except metrics-server, building it if needed."""
     key = digest([route.key(), HERE / "images.py", Path(__file__)])
     return images.archive(
-        "platform", lambda: [*route.recipes(steps), *_ON_EVERY_ROUTE], key, folders, steps, usually_s=40
+        "platform", lambda: [*route.recipes(steps), *_COMMON_RECIPES], key, folders, steps, usually_s=40
     )

@@ -1,4 +1,4 @@
-"""The prebuilt route: Kubernetes, CoreDNS and Traefik from conda-forge, etcd from Debian. Nothing is compiled."""
+"""Installs prebuilt binaries: Kubernetes, CoreDNS and Traefik from conda-forge, and etcd from Debian."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from holdfast_lab.embedded.layout import API_PORT, CONTROL_PLANE, HERE, Folders
 # from 3.7 on has the retry option that manifests/traefik.yaml sets.
 SPECS = ("kubernetes-server>=1.34,<1.37", "kubernetes-client>=1.34,<1.37", "coredns>=1.8.4,<2", "traefik>=3.7,<4")
 ETCD_PACKAGE = "etcd-server"
-_ETCD = f"""FROM {BASE_IMAGE}:1
+_ETCD_CONTAINERFILE = f"""FROM {BASE_IMAGE}:1
 RUN cd /tmp && apt-get update && apt-get download {ETCD_PACKAGE} \\
  && dpkg-deb --fsys-tarfile {ETCD_PACKAGE}_*.deb | tar -x -C / ./usr/bin/etcd \\
  && rm -rf /tmp/* /var/lib/apt/lists/* /var/cache/* /var/log/*
@@ -27,7 +27,7 @@ RUN cd /tmp && apt-get update && apt-get download {ETCD_PACKAGE} \\
 
 @dataclass(frozen=True)
 class Prebuilt:
-    """The Route that downloads binaries."""
+    """The InstallRoute that downloads binaries."""
 
     folders: Folders
     name: ClassVar[str] = "prebuilt"
@@ -60,23 +60,25 @@ class Prebuilt:
 
     def recipes(self, steps: Steps) -> list[Recipe]:  # noqa: ARG002 - nothing is left to fetch
         # On Debian, not from scratch: conda-forge's builds need glibc's loader.
-        def image(names: list[str], *programs: str, more: str = "") -> Recipe:
-            text = f"FROM {BASE_IMAGE}:1\nCOPY {' '.join(programs)} /usr/local/bin/\n{more}"
-            return Recipe([f"{PREFIX}/{name}" for name in names], text, {one: self.bin / one for one in programs})
+        def image(names: list[str], *programs: str, instructions: str = "") -> Recipe:
+            containerfile = f"FROM {BASE_IMAGE}:1\nCOPY {' '.join(programs)} /usr/local/bin/\n{instructions}"
+            files = {program: self.bin / program for program in programs}
+            return Recipe([f"{PREFIX}/{name}" for name in names], containerfile, files)
 
         return [
             image([f"{name}:{self.kubernetes}" for name in CONTROL_PLANE], *CONTROL_PLANE),
-            Recipe([f"{PREFIX}/etcd:{self.etcd}", f"{PREFIX}/etcd:1"], _ETCD),
-            image(["coredns:1"], "coredns", more='ENTRYPOINT ["coredns"]\n'),
-            image(["traefik:1"], "traefik", more='ENTRYPOINT ["traefik"]\n'),
+            Recipe([f"{PREFIX}/etcd:{self.etcd}", f"{PREFIX}/etcd:1"], _ETCD_CONTAINERFILE),
+            image(["coredns:1"], "coredns", instructions='ENTRYPOINT ["coredns"]\n'),
+            image(["traefik:1"], "traefik", instructions='ENTRYPOINT ["traefik"]\n'),
         ]
 
     def entrance(self, control_plane: str) -> list[dict[str, Any]]:
-        objects = list(yaml.safe_load_all((HERE / "manifests" / "traefik.yaml").read_text()))
-        if control_plane:  # after a power cut its Service is reachable later than its address
-            (pods,) = (one for one in objects if one["kind"] == "DaemonSet")
-            pods["spec"]["template"]["spec"]["containers"][0]["env"] += [
+        """Return Traefik's manifests. If `control_plane` is set, Traefik uses that address for the API server."""
+        manifests = list(yaml.safe_load_all((HERE / "manifests" / "traefik.yaml").read_text()))
+        if control_plane:  # after a power cut, the API server's address works sooner than its Service
+            (daemon_set,) = (manifest for manifest in manifests if manifest["kind"] == "DaemonSet")
+            daemon_set["spec"]["template"]["spec"]["containers"][0]["env"] += [
                 {"name": "KUBERNETES_SERVICE_HOST", "value": control_plane},
                 {"name": "KUBERNETES_SERVICE_PORT", "value": str(API_PORT)},
             ]
-        return objects
+        return manifests

@@ -1,5 +1,5 @@
-# What the suite's accounts ask of the API, a line per answer, without contents: what was changed (or was not) is then
-# known from the server, and not from those who say so of themselves. Parts of the cluster are not written down.
+# Log one line, without bodies, for each API request by holdfast's accounts. The server's log then shows what was
+# changed, independently of what holdfast reports. Requests by the cluster's components are not logged.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived, ResponseStarted]

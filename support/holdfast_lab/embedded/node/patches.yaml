@@ -1,6 +1,6 @@
-# The control plane for a small machine. The stock requests (650m together) would fill a whole node of ours; for the
-# settings of Go see init.sh. No liveness checks: on an overloaded machine they end the API server again and again, and
-# each start is more load.
+# Tunes the control plane for a small host. The default requests (650m in total) would fill a node. For the Go
+# settings, see init.sh. There are no liveness probes: on an overloaded host they keep killing the API server, and
+# each restart adds load.
 kube-apiserver+strategic.yaml:
   spec:
     containers:
@@ -9,7 +9,7 @@ kube-apiserver+strategic.yaml:
         <<: &all
           env: [{name: GOMAXPROCS, value: "1"}, {name: GOGC, value: "200"}]
           livenessProbe: null
-        readinessProbe: {periodSeconds: 3}  # stock: 1, and each look asks etcd
+        readinessProbe: {periodSeconds: 3}  # default: 1, and each probe queries etcd
 kube-controller-manager+strategic.yaml:
   spec: {containers: [{name: kube-controller-manager, resources: {requests: {cpu: 20m}}, <<: *all}]}
 kube-scheduler+strategic.yaml:

@@ -1,27 +1,27 @@
 #!/bin/sh
-# Volumes that have a size: each is a file with a file system of its own, mounted where the pod's folder is. A volume
-# that is full is full for its owner alone; the disk of the machine, which is the host's, is not filled by it.
-# Called in the machine: volume.sh make FOLDER BYTES, volume.sh remove FOLDER, volume.sh mount-all FOLDER
+# Manages size-limited volumes. Each is a file system in a file, loop-mounted on the volume's folder, so that
+# filling a volume does not fill the host's disk.
+# Usage, on a node: volume.sh make FOLDER BYTES | remove FOLDER | mount-all FOLDER
 set -eu
 
-# The kernel makes loop devices as they are needed, but nobody in a machine makes their names.
+# The kernel creates loop devices on demand, but nothing in a node creates their files in /dev.
 name_devices() {
     number=0
-    while [ "$number" -lt 128 ]; do   # three machines share the host's devices: nine volumes are a system's
+    while [ "$number" -lt 128 ]; do   # all nodes share the host's devices, and one system can have nine volumes
         [ -e "/dev/loop$number" ] || mknod -m 660 "/dev/loop$number" b 7 "$number" || true
         number=$((number + 1))
     done
 }
 
-# Without barriers: what a store has written through is in the memory of the host, which outlives every machine, and no
-# store waits for the disk of the host, where any other program may hold it up for a second and more.
+# Mount without write barriers, because other programs can stall the host's disk for a second or more. Synced
+# writes stay in the host's page cache, which survives the loss of any node.
 mount_disk() {
     mount -t ext4 -o loop,barrier=0 "$1.disk" "$1"
 }
 
 attach() {
     mkdir -p "$1"
-    # Only the power of the host itself can leave a file system in disorder.
+    # The file system needs a repair only if the host itself lost power.
     mountpoint -q "$1" || mount_disk "$1" || { e2fsck -f -y "$1.disk" || true; mount_disk "$1"; }
     chmod 0777 "$1"
 }
@@ -30,10 +30,10 @@ case $1 in
 make)
     mkdir -p "$2"
     chmod 0777 "$2"
-    [ -e /dev/loop-control ] || exit 0   # without such devices a volume is a folder, as large as the machine's disk
+    [ -e /dev/loop-control ] || exit 0   # without loop devices, a volume is a plain folder with no size limit
     if [ ! -e "$2.disk" ]; then
         truncate -s "$3" "$2.new"
-        # No blocks are kept back for root, and no time is spent on clearing what a sparse file has as zeros anyway.
+        # Reserve no blocks for root, and skip zeroing, because a sparse file already reads as zeros.
         mkfs.ext4 -q -m 0 -E lazy_itable_init=1,lazy_journal_init=1,nodiscard "$2.new"
         mv "$2.new" "$2.disk"
     fi
