@@ -40,13 +40,13 @@ def holder(doing: str) -> subprocess.Popen[str]:
 def test_up_is_rejected_during_a_test_run(state: Path) -> None:
     run = holder("the run abc123")
     with (
-        pytest.raises(Refusal, match=rf"the run abc123 \(process {run.pid}\) is at work, and holdfast up") as refused,
+        pytest.raises(Refusal, match=rf"in use by the run abc123 \(process {run.pid}\), and holdfast up") as refused,
         reserved_for(UP, print),
     ):
         pytest.fail("two at once")
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
     run.communicate()
-    assert not state.exists(), "the lock is away with its holder"
+    assert not state.exists(), "the lock is removed when its holder exits"
 
 
 @pytest.mark.process

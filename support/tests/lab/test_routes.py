@@ -113,7 +113,7 @@ def refuse(sentence):
 def test_when_conda_forge_fails_the_cluster_is_compiled(prepare, on_path, folders, capsys):
     on_path("micromamba", NO_CONDA_FORGE)
     assert prepare().name == "compiled"
-    assert "nothing provides requested traefik >=3.7. Taking the compiled route instead." in capsys.readouterr().err
+    assert "nothing provides requested traefik >=3.7. Falling back to the compiled route." in capsys.readouterr().err
     assert not Prebuilt(folders).is_there()
 
 
