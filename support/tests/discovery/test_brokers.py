@@ -79,7 +79,8 @@ def test_replicas_that_do_not_find_each_other(tried: Try) -> None:
     documents = brokers.cloudpirates_rabbitmq()
     trial = tried(documents)
     assert _entry(trial, "user", "password") == ["admin", "mq/password"]
-    assert "user: admin  # the administrator; better make a user that cannot touch your" in trial.seen.profile()
+    comment = "# the administrator; it is safer to create a user that cannot touch your queues"
+    assert f"{comment}: see RabbitMQ in stores.md\n    user: admin\n" in trial.seen.profile()
     assert _values(_risks(trial)["rabbitmq-no-peer-discovery"]) == {"peerDiscoveryK8sPlugin": {"enabled": True}}
     documents[-1]["data"]["settings"] += "cluster_formation.peer_discovery_backend = k8s\n"
     assert list(_risks(tried(documents))) == ["no-disruption-budget"]
@@ -107,7 +108,7 @@ def test_the_operators_account_and_ports(tried: Try, ports: tuple[int, ...], tol
 def test_an_undiscoverable_account_is_reported(tried: Try) -> None:
     documents = brokers.cloudpirates_rabbitmq()
     _server(documents)["env"] = []
-    assert "an account: make the user and the Secret" in tried(documents).told
+    assert "an account: create the user and the Secret" in tried(documents).told
 
 
 @pytest.mark.parametrize(

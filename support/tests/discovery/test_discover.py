@@ -76,7 +76,7 @@ def test_the_primary_label_is_unknown_during_a_failover() -> None:
     api = made.under_patroni()
     api.get("pods", "orders-db-1", NS)["metadata"]["labels"]["role"] = "replica"
     api.drop("services", "orders-db", NS)
-    assert any("there is no primary just now" in line for line in seen(api).lines())
+    assert any("there is no primary at the moment" in line for line in seen(api).lines())
 
 
 def test_a_database_under_cloudnativepg(tmp_path: Path) -> None:
@@ -94,7 +94,7 @@ def test_a_plain_database_without_a_discoverable_password(tmp_path: Path) -> Non
     made.run(api, "Deployment", "postgres", {"envFrom": [{"secretRef": {"name": "credentials"}}]}, 1)
     found = profile(api, tmp_path).postgres["postgres"]
     assert (found.account.secret, found.patroni) == ("credentials/POSTGRES_PASSWORD", None)
-    assert "  postgres: the secret of an account" in seen(api).lines()
+    assert "  postgres: the Secret with an account's password" in seen(api).lines()
 
 
 def test_a_sidecar_before_the_server_and_a_port_of_its_own(tmp_path: Path) -> None:

@@ -190,7 +190,8 @@ def test_what_the_node_agent_does_to_a_website(monkeypatch: pytest.MonkeyPatch) 
     made.run(api, "Deployment", "mailer", {}, 1)
     workloads = {"site": {"deployment": "site", "replicas": 2}, "mailer": {"deployment": "mailer"}}
     web = {"notes": {"url": "http://site", "workloads": ["site"]}}
-    lines = listed(api, {"promises": ["web"], "workloads": workloads, "web": web, "allow": {"node_agent": "tests"}})
+    profile = {"promises": ["web"], "workloads": workloads, "web": web, "allow": {"node_agent": "tests"}}
+    lines = listed(api, profile)
     assert row(lines, "an instance of the website hangs") == [
         "150 s",
         "node agent (ptrace)",
@@ -201,7 +202,10 @@ def test_what_the_node_agent_does_to_a_website(monkeypatch: pytest.MonkeyPatch) 
     zone = row(lines, "a zone with an instance of the website is cut off from the network for up to 3 minutes")
     assert zone == ["180 s", "node agent (nftables)", "the profile's pods in a zone of the website, now a"]
     assert "the profile's pods in the zone a (machine-0, machine-1): mailer-0, site-0, site-1" in lines
-    assert not any("one machine that may be switched off" in line for line in lines)  # no pod is moved for it
+    # Pods are moved before a real power cut, but not before a simulated one.
+    moving_step = "WB-106: one machine that may be switched off carries an instance of the website"
+    assert moving_step in listed(api, profile, powered=True)
+    assert moving_step not in lines
 
 
 def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -39,7 +39,7 @@ def test_pg_auto_failover_is_one_database_with_a_host_list(tmp_path: Path) -> No
     assert list(trial.profile.entries) == ["node"]
     assert trial.profile.postgres["node"].writes_to == HOSTS
     assert "the monitor of pg_auto_failover" in trial.told
-    for wrong in ("asynchronous", "synchronous_mode", "leads to replicas", "nothing fails it over"):
+    for wrong in ("asynchronous", "synchronous_mode", "leads to replicas", "no automatic failover"):
         assert wrong not in trial.told
 
 

@@ -128,7 +128,7 @@ def test_a_redis_that_an_operator_fails_over(tried: Try) -> None:
     found = tried("dragonfly-operator")
     cache = found.profile.redis["df"]
     assert (cache.failover_by, cache.password, cache.way_in) == ("the Dragonfly operator", "df/password", "df")
-    assert "nothing fails it over" not in found.told
+    assert "no automatic failover" not in found.told
     assert "RD-102" in found.would_run
 
 
@@ -144,7 +144,7 @@ def test_redis_with_a_configuration_that_an_init_container_writes(tried: Try) ->
     assert (cache.password, cache.sentinel.master, cache.way_in) == ("cache/auth", "argocd", "cache-haproxy")
     assert "after 10 s" in found.told
     assert "nothing is kept on disk" in found.told
-    assert "thrown away" not in found.told
+    assert "evicts keys" not in found.told
 
 
 def test_the_printed_policy_lets_the_observer_in(tried: Try, tmp_path: Path) -> None:

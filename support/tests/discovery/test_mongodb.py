@@ -104,7 +104,7 @@ def test_the_community_operator(tmp_path: Path) -> None:
     entry = _entries(found)["db"]
     assert (entry["container"], entry["service"]) == ("mongod", "db-svc")
     assert entry["arbiter"] == {"statefulset": "db-arb", "container": "mongod"}
-    assert "an account: no variable of its pods names one" in found.told
+    assert "an account: none was found in the pods' environment variables" in found.told
     assert "look at `spec.members`, `spec.arbiters`" in found.told
 
 

@@ -40,7 +40,7 @@ def test_bitnamis_galera_overrides_its_own_safe_setting(tmp_path: Path) -> None:
     assert (entry["galera"], entry["service"], "writes_to" in entry) == (True, "db", False)
     assert "recovered_by" not in entry
     assert entry["account"] == {"secret": "db/mariadb-password", "user": "app", "database": "shop"}
-    assert "a crash of the machine" in found.told
+    assert "a node crash loses the latest ones" in found.told
     mended = _galera(f"{FLUSH}=2\n", MARIADB_EXTRA_FLAGS=_fixes(found)[NOT_FLUSHED]["extraFlags"])
     assert _fixes(Trial(mended, tmp_path)) == {}
 

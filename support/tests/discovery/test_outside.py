@@ -185,7 +185,10 @@ def test_the_profile_has_the_accounts_and_can_be_read(tmp_path: Path) -> None:
 
 
 def test_a_guess_is_marked() -> None:
-    assert "put in what no setting tells: secret, database" in seen(documents(f"PGHOST={DB}", "PGUSER=app")).profile()
+    assert (
+        "fill in what could not be detected: secret, database"
+        in seen(documents(f"PGHOST={DB}", "PGUSER=app")).profile()
+    )
 
 
 def test_an_address_in_a_secret_is_reported_but_not_read() -> None:

@@ -169,11 +169,11 @@ def test_several_members_without_a_failover_manager() -> None:
     database = discover(api.cluster(), NS, "").found[0]
     assert "its failover settings, which are not kept in Kubernetes" in database.unseen[0]
     server(api, "statefulsets", "orders-db").update(image="postgres:17", env=[], ports=[])
-    assert "which an operator fails over" in discover(api.cluster(), NS, "").found[0].what
+    assert "with failover by an operator" in discover(api.cluster(), NS, "").found[0].what
     for name in ("orders-db", "orders-db-repl"):
         del api.get("services", name, NS)["spec"]["selector"]["role"]
     assert risks(api) == [
-        "nothing fails it over: writes stop until its primary is back "
+        "there is no automatic failover: writes stop until the primary is back "
         "(inferred from the manifests, not measured) (PG-102, PG-103) [no-failover]"
     ]
 

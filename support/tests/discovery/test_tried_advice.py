@@ -125,7 +125,8 @@ def test_every_new_claim_of_a_statefulset_comes_with_its_warning(labels):
         text = " ".join(change.text for change in changes)
         assert re.search("volumeClaimTemplates.*--cascade=orphan.*delete its old pods", text)
         assert ("`helm show values`" in text) == bool(labels)
-        assert "may have none" not in text
+        assert ("belongs in the templates or values of the chart unknown" in text) == bool(labels)
+        assert "Add this to" not in text  # values are offered only for known charts
 
 
 @pytest.mark.parametrize(("health", "pasteable"), [("/ready", True), ("/ready?key=secret", False), ("", False)])

@@ -156,7 +156,7 @@ def test_an_endpoint_missing_from_the_profile_is_reported_but_not_added(tmp_path
 @pytest.mark.parametrize(
     ("writes_to", "told"),
     [
-        (["front", "Sentinels"], "say where they are"),
+        (["front", "Sentinels"], "add a `sentinel` section"),
         (["front:70000"], "not a valid endpoint"),
         ("redis://front", "not a valid endpoint"),
         (list("abcdef"), "at most 5"),

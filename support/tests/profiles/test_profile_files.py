@@ -257,5 +257,5 @@ def test_own_flags_use_their_defaults_and_skip_with_their_description() -> None:
     shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
     assert ("platform_api" in shop, loaded(shop).lacking("own.platform_api")) == (False, "")
     told = loaded(shop.replace("  receipts: true", "  receipts: false")).lacking("own.receipts")
-    assert told.startswith("runs only where receipts are filled in later")
+    assert told.startswith("runs only where receipts are created in the background")
     assert told.endswith("(profile key own.receipts)")

@@ -31,7 +31,7 @@ def test_ctrl_c_says_how_to_go_on(capsys: pytest.CaptureFixture[str], monkeypatc
 
     monkeypatch.setattr(choice, "chosen", interrupt)
     assert cli.main(["status"]) == ExitCode.INTERRUPTED
-    assert "goes on where this one stopped" in capsys.readouterr().err
+    assert "You can run the same command again" in capsys.readouterr().err
 
 
 def test_unknown_options_of_test_are_passed_to_behave() -> None:

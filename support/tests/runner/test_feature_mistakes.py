@@ -143,7 +143,7 @@ def test_invisible_characters_are_ignored(tmp_path: Path, text: str, encoding: s
     ("text", "encoding", "why"),
     [
         (f'{HEAD}{ONE}    """\n    a text\n    Then it sells\n', "utf-8", ':5 cannot be read: """ is never closed'),
-        (HEAD + ROWS.replace("| 2 |", "| 20"), "utf-8", ":7 cannot be read: a row of a table ends with"),
+        (HEAD + ROWS.replace("| 2 |", "| 20"), "utf-8", ":7 cannot be read: a table row must end with"),
         (HEAD + ONE, "utf-16-le", "it is not UTF-8"),
     ],
 )
@@ -249,7 +249,7 @@ def test_an_undefined_step_is_an_error_and_a_spelling_variant_is_not(tmp_path: P
     parsed(tmp_path, f"{HEAD}  Scenario: a\n{steps}", "utf-8-sig")
     code, told = behave(tmp_path, "--dry-run", "features/web", str(tmp_path / "my.feature"))
     assert code == ExitCode.USAGE, told
-    assert [line.partition(": ")[2] for line in told.splitlines() if "not exist" in line] == [
+    assert [line.partition(": ")[2] for line in told.splitlines() if "is undefined" in line] == [
         "this step is undefined: Then pigs fly"
     ]
 

@@ -207,16 +207,21 @@ def test_what_is_announced_is_injected(subject: str, sentence: str, fault: Fault
 @pytest.mark.parametrize(
     ("subject", "sentence", "fault", "why"),
     [
-        ("orders", FREEZES, ProcessesFrozen([place("site-0")], [], 60), "site-0 is no pod of database"),
-        ("orders", FREEZES, ProcessesFrozen([Place("other", "orders-db-0", "")], [], 60), "is no pod of"),
-        ("orders", FREEZES, ProcessesFrozen([place("orders-db-0")], [], 61), "it lasts 61 s, not 60 s"),
+        ("orders", FREEZES, ProcessesFrozen([place("site-0")], [], 60), "site-0 is not a pod of database"),
+        ("orders", FREEZES, ProcessesFrozen([Place("other", "orders-db-0", "")], [], 60), "is not a pod of"),
+        ("orders", FREEZES, ProcessesFrozen([place("orders-db-0")], [], 61), "lasts 61 s, but the step declares 60 s"),
         ("orders", FREEZES, ProcessesFrozen([place("orders-db-0"), place("orders-db-1")], [], 60), "2 pods, not 1"),
-        ("orders", FREEZES, PodsKilled(NS, ["orders-db-0"]), "another kind of fault"),
-        ("notes", KILLED, PodsKilled(NS, ["mailer-0"]), "mailer-0 is no pod of site"),
-        ("", OWN, PodDeleted(NS, "site-0"), "site-0 is no pod of mailer"),
+        ("orders", FREEZES, PodsKilled(NS, ["orders-db-0"]), "a different kind of fault"),
+        ("notes", KILLED, PodsKilled(NS, ["mailer-0"]), "mailer-0 is not a pod of site"),
+        ("", OWN, PodDeleted(NS, "site-0"), "site-0 is not a pod of mailer"),
         ("orders", POWERLESS, NodeFault(POWER, "machine-7", 300, "power-off"), "no pod of database is on machine-7"),
-        ("orders", POWERLESS, ClusterPowerOff(POWER, 120), "it hits every node"),
-        ("notes", RELEASE, Released(NS, "site", {}, "the same", 400, others=["mailer"]), "mailer is not of site"),
+        ("orders", POWERLESS, ClusterPowerOff(POWER, 120), "the fault hits every node"),
+        (
+            "notes",
+            RELEASE,
+            Released(NS, "site", {}, "the same", 400, others=["mailer"]),
+            "mailer does not belong to site",
+        ),
     ],
 )
 def test_a_wider_fault_than_declared_is_rejected_before_any_change(
@@ -239,17 +244,17 @@ def cut_off(*pods: str) -> Fault:
     ("subject", "sentence", "fault", "why"),
     [
         ("orders", POWERLESS, cut_off("orders-db-1", "site-1"), ""),
-        ("orders", POWERLESS, cut_off("orders-db-1", "site-0"), "it hits 2 nodes, not 1"),
-        ("orders", POWERLESS, NodeFault(POWER, "machine-1", 300, "power-off"), "another kind of fault"),
+        ("orders", POWERLESS, cut_off("orders-db-1", "site-0"), "the fault hits 2 nodes, not 1"),
+        ("orders", POWERLESS, NodeFault(POWER, "machine-1", 300, "power-off"), "a different kind of fault"),
         ("notes", ZONE_LOST, cut_off("site-0", "orders-db-1"), ""),
-        ("notes", ZONE_LOST, cut_off("site-0", "orders-db-2"), "it hits 2 zones, not 1"),
+        ("notes", ZONE_LOST, cut_off("site-0", "orders-db-2"), "the fault hits 2 zones, not 1"),
         ("notes", ZONE_LOST, cut_off("orders-db-2"), "no pod of site is on machine-2"),
         ("notes", "the name service is silent for 60 seconds", cut_off("site-0", "site-1"), ""),
         (
             "notes",
             'the database "orders" that it uses is silent for 60 seconds',
             cut_off("orders-db-0"),
-            "no pod of site",
+            "is not a pod of site",
         ),
         ("orders", DRAINED, NodeDrained(POWER, "machine-1", NS, ["orders-db-1", "mailer-1"], 480), ""),
         ("orders", DRAINED, NodeDrained(POWER, "machine-1", NS, ["orders-db-1"], 480, True), "pods of other teams"),
@@ -260,7 +265,9 @@ def test_on_a_cluster_whose_nodes_are_not_ours(subject: str, sentence: str, faul
     assert (why in told, bool(told)) == (True, bool(why))
 
 
-@pytest.mark.parametrize(("more", "why"), [({"machine": "machine-1"}, "it hits a node"), ({}, "it names no pod")])
+@pytest.mark.parametrize(
+    ("more", "why"), [({"machine": "machine-1"}, "hits a whole node"), ({}, "does not specify which pods")]
+)
 def test_a_plugins_own_kind_of_fault_is_judged_by_its_reach(more: dict[str, str], why: str) -> None:
     fault: Any = SimpleNamespace(kind="paused", target="it", namespace=NS, seconds=60, **more)
     assert why in attempt("orders", FREEZES, fault)
@@ -268,5 +275,5 @@ def test_a_plugins_own_kind_of_fault_is_judged_by_its_reach(more: dict[str, str]
 
 def test_a_shipped_step_that_is_not_disruptive_injects_nothing_and_its_limit_ends_with_it() -> None:
     sentence, fault = "customers are looking at pages", PodDeleted(NS, "site-0")
-    assert "it lists no fault" in attempt("notes", sentence, fault, kind="given")
+    assert "the step declares no fault" in attempt("notes", sentence, fault, kind="given")
     assert attempt("notes", sentence, fault, kind="given", after=True) == ""

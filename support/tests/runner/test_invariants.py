@@ -66,11 +66,11 @@ def test_an_invariant_is_recorded_only_if_the_scenario_is_evidence_for_it(
 
 def test_recovery_is_not_recorded_if_nothing_was_lost() -> None:
     world = World(MagicMock(), "js1152")
-    with raises_explained(Unknown, headline="named any injector"):
+    with raises_explained(Unknown, headline="needs the injector from an earlier step"):
         after_a_loss(world)
     made = Injector(world, MagicMock(), MagicMock(), {}, {})
     world.things.put(made)
-    with raises_explained(Unknown, headline="nothing was broken before"):
+    with raises_explained(Unknown, headline="no earlier step has injected a fault"):
         after_a_loss(world)
     made.struck = True
     assert after_a_loss(world) is made

@@ -28,12 +28,12 @@ def sample(tmp_path_factory: pytest.TempPathFactory) -> OwnRun:
 def test_broken_inconclusive_and_unchecked_promises_never_count_as_kept(sample: OwnRun) -> None:
     assert sample.disagreements() == []
     assert sample.verdict.lines() == [
-        "3 of 5 checks are green; 1 promise is kept, 1 is broken, 1 could not be judged, "
+        "3 of 5 checks are green; 1 promise is kept, 1 is broken, 1 is inconclusive, "
         "1 is kept in part, 1 was skipped, 1 has no test yet"
     ]
     assert sample.code == ExitCode.PROMISE_BROKEN
     assert "JS-103 broken: A ring is missing." in sample.verdict.complaint
-    assert "JS-104 not known: Nobody could count the rings." in sample.verdict.complaint
+    assert "JS-104 inconclusive: Nobody could count the rings." in sample.verdict.complaint
 
 
 def test_results_are_kept_in_a_folder_with_the_time_of_the_run(sample: OwnRun) -> None:

@@ -32,7 +32,7 @@ from support.tests.fakes.small_api import small_api
 
 PLATFORM = ExistingProvider([], "")
 DATABASE = {"postgres": {"orders": {"statefulset": "orders", "account": {"secret": "orders/password"}}}}
-WARNING = "server: the NetworkPolicy deny keeps the suite's pods from port 8000"
+WARNING = "server: the NetworkPolicy deny blocks holdfast's pods from port 8000"
 
 
 @pytest.fixture
@@ -64,11 +64,11 @@ def trial(checked: Checked, observer: Observer | str) -> Checked:
 def test_a_responding_page_is_reported_and_clears_the_warning(observer: Observer) -> None:
     with served(pages({"/": (200, "")}), None) as port:
         found = trial(fitting(site(port)), observer)
-    assert found.tried[1:] == [f"  notes: http://127.0.0.1:{port}/ answers"]
+    assert found.tried[1:] == [f"  notes: http://127.0.0.1:{port}/ responds"]
     assert (found.exit_code, found.warnings) == (ExitCode.OK, [])
 
 
-@pytest.mark.parametrize(("more", "told"), [({"page": "/gone"}, "a `page`"), ({"contains": "Notes"}, "without")])
+@pytest.mark.parametrize(("more", "told"), [({"page": "/gone"}, "set `page`"), ({"contains": "Notes"}, "without")])
 def test_a_wrong_page_is_a_difference(observer: Observer, more: dict[str, str], told: str) -> None:
     with served(pages({"/": (200, "")}), None) as port:
         found = trial(fitting(site(port, **more)), observer)
@@ -84,10 +84,10 @@ def test_a_website_that_cannot_be_reached_is_a_difference(observer: Observer) ->
     assert found.exit_code == ExitCode.USAGE
 
 
-@pytest.mark.parametrize(("asleep", "why"), [("", "--read-only"), ("holdfast up", "it is asleep")])
+@pytest.mark.parametrize(("asleep", "why"), [("", "--read-only"), ("holdfast up", "the system is scaled to zero")])
 def test_an_unchecked_target_is_reported_and_keeps_its_warning(asleep: str, why: str) -> None:
     found = trial(replace(fitting(site()), asleep=asleep), "--read-only")
-    assert f"Not tried, so nothing is known of passwords, ports and pages: {why}." in found.lines()
+    assert f"Passwords, ports and pages were not tested: {why}." in found.lines()
     assert (found.exit_code, found.warnings) == (ExitCode.OK, [WARNING])
 
 
@@ -96,7 +96,7 @@ def test_checks_that_time_out_are_counted_and_not_called_healthy(
 ) -> None:
     monkeypatch.setattr(profile_trial, "_BEGIN_S", 0.0)
     found = trial(fitting(site()), observer)
-    assert "not tried, for want of time" in "\n".join(found.lines())
+    assert "not tested, because the check ran out of time" in "\n".join(found.lines())
     assert (found.differences, found.warnings) == ([], [WARNING])
 
 
@@ -112,7 +112,7 @@ def test_a_store_reports_its_primary_and_why_no_run_would_stop_it(
 ) -> None:
     store(monkeypatch, list, *risks)
     found = trial(fitting(profile_of(**DATABASE)), observer)
-    assert (found.tried[1:], found.exit_code) == (["  orders: orders-0 leads"], ExitCode.OK)
+    assert (found.tried[1:], found.exit_code) == (["  orders: orders-0 is the primary"], ExitCode.OK)
     warned = "  orders: fsync is off (PG-104) [unsafe-setting]\n    So no member that takes writes is hit without"
     assert (warned in "\n".join(found.lines())) == bool(risks)
 
@@ -132,7 +132,7 @@ def test_an_observer_that_no_node_starts_is_not_waited_for(monkeypatch: pytest.M
     api.status_of = lambda *_: None
     api.put("events", "earlier", install.NAMESPACE, message="looking up service account")
     told = observer_for(api.cluster(), PLATFORM, site())
-    assert str(told).startswith("no node starts the suite's observer")
+    assert str(told).startswith("no node is starting holdfast's observer")
     assert not api.all("daemonsets")
 
 
@@ -156,7 +156,7 @@ def test_read_only_installs_nothing(
     workspace: mock.Mock, capsys: pytest.CaptureFixture[str], words: list[str], why: str
 ) -> None:
     assert cli.main(["profile", "check", "own.yaml", *words]) == ExitCode.OK
-    assert f"ports and pages: {why}." in capsys.readouterr().out
+    assert f"ports and pages were not tested: {why}." in capsys.readouterr().out
     assert workspace.called == (not words)
 
 

@@ -103,7 +103,7 @@ def test_an_old_account_is_accepted_and_skips_only_what_needs_new_permissions() 
     cluster.denied = NEW
     tags = [{"disruptive", "needs.drain"}, {"destructive", "needs.node_agent", "needs.node_loss", "needs.zones"}]
     rbac.demand(cluster.as_cluster(), profile(allow=AGENT | EVERYBODY), rbac.uses_of(tags))
-    assert "may not patch nodes: `holdfast rights`" in lacking("drain", NEW, allow=CORDON)
+    assert "may not patch nodes, which a drain needs: `holdfast rights`" in lacking("drain", NEW, allow=CORDON)
     assert "may not create pods/exec in holdfast: `holdfast rights`" in lacking("node_agent", NEW, allow=AGENT)
     assert lacking("node_power node_loss", NEW, machines=True) == ""
 

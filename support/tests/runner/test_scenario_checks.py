@@ -62,7 +62,7 @@ def test_an_undefined_step_is_explained_before_behaves_snippet(tmp_path: Path, w
     ended = forked.run(command, cwd=tmp_path, env=variables)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     assert "one.feature:4: this step is undefined: Given a shop\n" in ended.stdout
-    assert ended.stdout.index("does not exist") < ended.stdout.index("@given")
+    assert ended.stdout.index("is undefined") < ended.stdout.index("@given")
     assert "All steps are defined" not in ended.stdout
 
 
@@ -109,7 +109,7 @@ def test_a_scenario_that_breaks_something_needs_a_tag_that_says_so(tag: str, dec
 
 def test_an_undeclared_fault_is_refused_before_the_cluster_is_touched() -> None:
     nothing: Any = None
-    with pytest.raises(Refusal, match="no tag that says so") as refused:
+    with pytest.raises(Refusal, match="not tagged as disruptive") as refused:
         injector(World(nothing, "js503", tags=frozenset({"JS-503"})))
     assert refused.value.exit_code == ExitCode.USAGE
 

@@ -47,7 +47,7 @@ def test_a_search_lists_only_matching_steps() -> None:
     sentences = [entry[0] for entry in told("Rush", "of")]
     assert "When a rush of customers comes for {span:Duration}" in sentences
     assert len(sentences) < 10
-    assert told("zeppelin") == [['No sentence is about "zeppelin".']]
+    assert told("zeppelin") == [['No step matches "zeppelin".']]
 
 
 def test_only_the_victims_that_a_word_is_about_are_listed() -> None:

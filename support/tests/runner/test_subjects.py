@@ -144,7 +144,7 @@ def test_limits_without_effect_are_reported_with_the_other_mistakes(tmp_path: Pa
     file.write_text(f"{begin}cluster: {{namespace: x}}\n{AGREED}")
     assert load_profile(str(file)).limits
     file.write_text(f"{begin}clustr: {{namespace: x}}\n{AGREED.replace('30 seconds', '31 seconds')}")
-    with raises_explained(Refusal, headline="2 mistakes", detail='JS-503: no sentence.*"31 seconds"') as refusal:
+    with raises_explained(Refusal, headline="2 mistakes", detail='JS-503: no step.*"31 seconds"') as refusal:
         load_profile(str(file))
     assert "clustr" in refusal.value.explanation.details[0].text
     assert refusal.value.exit_code == ExitCode.USAGE

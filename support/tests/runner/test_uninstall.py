@@ -95,7 +95,7 @@ def test_the_last_team_removes_everything_and_a_second_call_is_harmless(api: Nod
     code, said = run(api, shop)
     assert (code, api.agents(), len(api.all("deployments"))) == (ExitCode.OK, staying, 1)
     assert "removed: Role shop/holdfast-janitor" in said
-    assert "stays: the namespace holdfast with what all teams share, because it is used for the namespace blog" in said
+    assert "stays: the namespace holdfast with its shared objects, because it is used for the namespace blog" in said
     assert not [path for path in ours(api) if "shop" in path]
     assert "shop" not in json.dumps([api.all("daemonsets"), api.all("deployments")])
     code, said = run(api, blog)
@@ -152,7 +152,7 @@ def test_a_run_that_begins_meanwhile_waits_and_then_installs_anew(api: Nodes, mo
     def begin(method: str, path: str) -> None:
         if method == "DELETE" and "/daemonsets/" in path:
             api.before = lambda *_: None
-            with pytest.raises(Exception, match="`holdfast uninstall` is at work") as waited:
+            with pytest.raises(Exception, match="`holdfast uninstall` is running") as waited:
                 install(api, blog)
             tried.append(waited)
 
@@ -209,7 +209,7 @@ def test_its_own_run_is_halted_and_waited_for(api: Nodes, monkeypatch: pytest.Mo
     shop = equipped(api, "shop", "n004")
     lease(api, "mine", "shop")
     before = ours(api)
-    with pytest.raises(Refusal, match="run mine is still at work") as refused:
+    with pytest.raises(Refusal, match="run mine is still active") as refused:
         run(api, shop)
     assert (refused.value.exit_code, ours(api)) == (ExitCode.IN_THE_WAY, before)
     assert "holdfast.dev/halted" in api.all("leases")["run-mine"]["metadata"]["annotations"]
@@ -225,7 +225,7 @@ def test_a_run_that_begins_while_a_killed_one_is_waited_for_keeps_its_fault(api:
         fault(api, "retry", "shop/db-0", ByItself("it is replaced"))
 
     monkeypatch.setattr(own, "SYSTEM_CLOCK", mock.Mock(sleep=retry))
-    with pytest.raises(Refusal, match="run retry is still at work"):
+    with pytest.raises(Refusal, match="run retry is still active"):
         run(api, shop)
     assert [intent.run for intent in intents.read_all(api.cluster())] == ["retry"]
 
@@ -241,7 +241,7 @@ def test_a_janitor_is_removed_if_another_teams_harmless_run_does_not_need_it(api
 def test_the_privileged_opt_in_is_reported_when_only_other_teams_remain(api: Nodes) -> None:
     shop, _ = equipped(api, "shop", "n004"), equipped(api, "blog", "n005")
     api.all("namespaces", None)[NAMESPACE]["metadata"]["labels"]["pod-security.kubernetes.io/enforce"] = "privileged"
-    assert "It admits privileged pods" in run(api, shop)[1]
+    assert "The namespace still admits privileged pods" in run(api, shop)[1]
 
 
 def test_unreachable_data_of_a_killed_run_fails_the_uninstall(api: Nodes) -> None:
@@ -272,7 +272,10 @@ def test_a_foreign_object_keeps_the_namespace(api: Nodes) -> None:
         api.put(kind, name, NAMESPACE)
     code, said = run(api, shop)
     assert code == ExitCode.OK
-    assert "stays: the namespace holdfast, because it holds what is not holdfast's: secrets/pull" in said.splitlines()
+    assert (
+        "stays: the namespace holdfast, because it contains objects that holdfast did not create: secrets/pull"
+        in said.splitlines()
+    )
     assert {path.rpartition("/")[2] for path in ours(api)} == {"holdfast", "pull", "default", "observer.1"}
 
 
@@ -322,7 +325,7 @@ def test_another_cluster_than_the_profiles_is_left_alone(api: Nodes) -> None:
     shop = equipped(api, "shop", "n004")
     api.put("namespaces", "kube-system")
     api.mutating.clear()
-    with pytest.raises(Refusal, match="another cluster"):
+    with pytest.raises(Refusal, match="not the cluster that the profile was written for"):
         run(api, shop.model_copy(update={"cluster": shop.cluster.model_copy(update={"fingerprint": "elsewhere"})}))
     assert api.mutating == []
 
@@ -337,7 +340,7 @@ def test_the_account_that_lifts_a_cordon_stays_until_its_pod_has_ended(
     for kind in ("jobs", "pods"):
         api.put(kind, "uncordon-1", NAMESPACE, metadata={"labels": {"holdfast.dev/role": "fault", intents.RUN: "dead"}})
     api.put("serviceaccounts", "uncordon", NAMESPACE, metadata={"labels": dict(MANAGED)})
-    with pytest.raises(Refusal, match="holdfast/uncordon-1 has not ended its fault"):
+    with pytest.raises(Refusal, match="holdfast/uncordon-1 has not reverted its fault"):
         run(api, shop)
     assert (api.all("jobs"), "uncordon" in api.all("serviceaccounts")) == ({}, True)
     api.drop("pods", "uncordon-1", NAMESPACE)
@@ -386,7 +389,7 @@ def test_an_account_that_may_not_read_the_observers_token_is_told_what_stays(api
     api.forbidden |= EARLIER_LOOK | {("list", "rolebindings")}
     code, said = run(api, shop)
     assert code == ExitCode.MISSING_RIGHT
-    assert "An administrator runs" in said
+    assert "Ask an administrator to run" in said
 
 
 def test_no_table_is_dropped_under_a_harmless_run_of_an_earlier_release(

@@ -38,7 +38,7 @@ def test_a_namespace_that_stays_terminating_is_a_failure_with_its_reason(monkeyp
     ("error", "code", "why"),
     [
         (ApiError(503, "", "unavailable"), ExitCode.PLATFORM_FAILED, "APIService v1.down.test is not Available"),
-        (error_for(403, "Forbidden", "no"), ExitCode.MISSING_RIGHT, "not all that it holds can be seen"),
+        (error_for(403, "Forbidden", "no"), ExitCode.MISSING_RIGHT, "its contents could not all be listed"),
     ],
 )
 def test_a_namespace_whose_content_cannot_be_listed_is_kept(error: ApiError, code: ExitCode, why: str) -> None:

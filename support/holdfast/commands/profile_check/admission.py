@@ -106,9 +106,7 @@ def with_open_questions(result: Checked, dry_runs: DryRuns | None) -> Checked:
     """Return `result` with warnings about what the dry runs could not verify, such as image pulls."""
     if dry_runs is None:
         return result
-    lines = [
-        f"Could not dry-run {objects}, so an admission policy may still deny them." for objects in dry_runs.untried
-    ]
+    lines = [f"Could not dry-run {objects}. An admission policy may still deny them." for objects in dry_runs.untried]
     if result.breaking and result.snapshot:
         lines += _pull_warnings(result, result.snapshot, dry_runs)
     return replace(result, open=[*result.open, *lines])

@@ -51,7 +51,7 @@ def test_a_log_has_no_noise_and_no_secret(tmp_path, runner):
     noise = ("USING RUNNER", "Background", "hunter22", "\x1b", "site-packages", "Traceback", "\nHOOK-ERROR", "CAPTURED")
     assert [phrase for phrase in noise if phrase in text] == []
     once = (
-        labelled(OUTAGE, "sales at the entrance: away for 21.45"),
+        labelled(OUTAGE, "sales at the entrance: down for 21.45"),
         "the probe did not start",
         "the rule could not be",
     )
@@ -98,7 +98,7 @@ def test_a_narrow_terminal_shows_the_running_step_and_is_left_clean_by_a_signal(
     assert "0 of 1 done" in areas[-1][0] or "1 of 1 done" in areas[-1][0]
     assert "\x1b" not in seen.rpartition("\x1b[J")[2], "the last thing drawn was erased"
     assert not re.search(r"\x1b\[\d+m|\x1b\[\?25l|Traceback", seen)
-    assert "the run was stopped before this was known" in seen.rpartition("INCONCLUSIVE")[2]
+    assert "the run was stopped before this check had finished" in seen.rpartition("INCONCLUSIVE")[2]
 
 
 @pytest.mark.process
